@@ -66,7 +66,7 @@ func runBuild(t *testing.T, cache, command string, env ...string) (string, error
 	goCache, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
 	require.NoError(t, err)
 	cmd := exec.CommandContext(t.Context(), "bash", filepath.Join(Root(), "tools", "controlplane", "build.sh"), command)
-	cmd.Env = append(os.Environ(), "KUBEBUILDER_ASSETS=", "XDG_CACHE_HOME="+cache, "GOCACHE="+strings.TrimSpace(string(goCache)))
+	cmd.Env = append(os.Environ(), "KUBEBUILDER_ASSETS=", "KUBERNETES_VERSION=1.37", "XDG_CACHE_HOME="+cache, "GOCACHE="+strings.TrimSpace(string(goCache)))
 	cmd.Env = append(cmd.Env, env...)
 	output, err := cmd.CombinedOutput()
 	return string(output), err
