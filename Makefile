@@ -3,6 +3,10 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
+# Releases are built like this. With the same settings everywhere, Go compiles each package once.
+export CGO_ENABLED := 0
+export GOFLAGS := $(sort $(shell go env GOFLAGS) -trimpath)
+
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 # Pinned in tools/dev/go.mod. Built on first use, then taken from Go's build cache.
 TOOL := go tool -modfile=$(CURDIR)/tools/dev/go.mod

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 )
@@ -22,10 +21,16 @@ const (
 	capiCRDs        = "capi-crds"
 )
 
-// Root returns the root directory of the repository.
+// Root returns the root directory of the repository that contains the working directory. Binaries
+// that are built with -trimpath do not know where their source is.
 func Root() string {
-	_, file, _, _ := runtime.Caller(0)
-	return filepath.Join(filepath.Dir(file), "..", "..", "..")
+	dir, _ := os.Getwd()
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "tools", "controlplane", "build.sh")); err == nil {
+			return dir
+		}
+	}
+	return "."
 }
 
 // Build builds a static binary of a program of the repository, such as ./agent, at path. Its version

@@ -4,12 +4,13 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"runtime"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
 // Groups of Cluster API and its providers.
@@ -27,8 +28,7 @@ const (
 
 // CRDDirectory returns the directory of the provider CRDs.
 func CRDDirectory() string {
-	_, file, _, _ := runtime.Caller(0)
-	return filepath.Join(filepath.Dir(file), "crds")
+	return filepath.Join(controlplane.Root(), "test", "framework", "stubk0smotron", "crds")
 }
 
 // newObject returns an empty object of a kind. The stub uses no Go types: it needs a few fields,

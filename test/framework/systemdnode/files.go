@@ -7,16 +7,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
 // packageDir returns the directory of start.sh.
 func packageDir() string {
-	_, file, _, _ := runtime.Caller(0)
-	return filepath.Dir(file)
+	return filepath.Join(controlplane.Root(), "test", "framework", "systemdnode")
 }
 
 // Files returns the state of every file below these directories of the node: its mode, and its hash
