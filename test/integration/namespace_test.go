@@ -17,7 +17,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
-// The permissions are those in docs/operator.md.
+// The permissions are those in docs/install.md.
 func TestNamespace_RightsInOneNamespaceSuffice(t *testing.T) {
 	controlplane.Require(t)
 	const namespace, name = "team-b", "one-namespace"
