@@ -20,6 +20,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
 // fleet is a fake of the informer caches of a management cluster and of its child cluster, in which
@@ -147,7 +148,7 @@ func BenchmarkNodeSource(b *testing.B) {
 	f := newFleet(b, &Reconciler{}, fleetSize)
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 	defer queue.ShutDown()
-	source := childcluster.NodeSource(f, children.Cache, func(_, _ *corev1.Node) bool { return true })
+	source := queueing.NodeSource(f, children.Cache, func(_, _ *corev1.Node) bool { return true })
 	require.NoError(b, source.Start(b.Context(), queue))
 	for b.Loop() {
 		for i := range f.nodes {

@@ -24,7 +24,7 @@
 //	children := childcluster.NewFake()
 //	children.Connect(childcluster.Key(sm), childcluster.FakeReader(c), c)
 //
-// MachinesOf, OwnersOf and the sources list by field index, which the manager
+// MachinesOf and OwnersOf list by field index, which the manager
 // registers with AddIndexes. A fake client of controller-runtime needs the same indexes:
 //
 //	builder := fake.NewClientBuilder().WithScheme(scheme)

@@ -22,7 +22,7 @@ type Index struct {
 	Values client.IndexerFunc
 }
 
-// Indexes returns the indexes that MachinesOf, OwnersOf and the Sources need. The manager registers
+// Indexes returns the indexes that MachinesOf and OwnersOf need. The manager registers
 // them with AddIndexes, a test with the WithIndex of controller-runtime's fake client; see the
 // package's documentation.
 func Indexes() []Index {

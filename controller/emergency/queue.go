@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
 // requestPriority is added to spec.priority, which is at most 100, for reconciles that a Node's
@@ -39,7 +39,7 @@ func (r *Reconciler) enqueueAll(ctx context.Context, queue workqueue.TypedRateLi
 			ctrl.LoggerFrom(ctx).Error(err, "Listing the ScheduledMachines to take over failed")
 		}
 		for i := range all.Items {
-			childcluster.Enqueue(queue, &all.Items[i])
+			queueing.Enqueue(queue, &all.Items[i])
 		}
 	})
 	return nil

@@ -19,6 +19,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/controller/queueing"
 	"5spot.finos.org/node-reclaim/controller/setup"
 )
 
@@ -86,10 +87,10 @@ func (r *Reconciler) Controller() setup.Controller {
 		Name:       "emergency",
 		Reconciler: r.Metrics.Reconciler("emergency", r),
 		Watches: []setup.Watch{
-			{Object: &v1alpha1.ScheduledMachine{}, Handler: childcluster.PriorityHandler()},
+			{Object: &v1alpha1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
 			{Object: capi.EmptyMachine(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(capi.MachineOwner)},
 		},
-		Sources: []source.Source{urgent(childcluster.NodeSource(r.Client, r.Children, requestChanged)), childcluster.ConnectionSource(r.Client, r.Children), source.Func(r.enqueueAll)},
+		Sources: []source.Source{urgent(queueing.NodeSource(r.Client, r.Children, requestChanged)), queueing.ConnectionSource(r.Client, r.Children), source.Func(r.enqueueAll)},
 		Options: controller.Options{
 			NeedLeaderElection:      new(false),
 			MaxConcurrentReconciles: workers,

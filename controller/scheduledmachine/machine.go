@@ -16,7 +16,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
 // deletionCheckInterval is the requeue interval while an object of the previous Machine is being
@@ -75,7 +75,7 @@ func (r *Reconciler) create(ctx context.Context, s *scope) error {
 	if same, err := r.isUnchanged(ctx, s); err != nil || !same {
 		return err
 	}
-	if !r.Joins.begin(key(s.sm), childcluster.PriorityOf(s.sm), s.now) {
+	if !r.Joins.begin(key(s.sm), queueing.PriorityOf(s.sm), s.now) {
 		s.leaving = "Waiting for other hosts to join first (--max-joins)"
 		s.requeueAfter(joinTurnInterval)
 		return nil

@@ -24,6 +24,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/ownwrites"
+	"5spot.finos.org/node-reclaim/controller/queueing"
 	"5spot.finos.org/node-reclaim/controller/setup"
 )
 
@@ -70,15 +71,15 @@ func (r *Reconciler) Controller() setup.Controller {
 		Name:       "scheduledmachine",
 		Reconciler: r.Metrics.Reconciler("scheduledmachine", reconcile.AsReconciler[*v1alpha1.ScheduledMachine](r.Client, r)),
 		Watches: []setup.Watch{
-			{Object: &v1alpha1.ScheduledMachine{}, Handler: childcluster.PriorityHandler()},
+			{Object: &v1alpha1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
 			{Object: capi.EmptyMachine(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(r.affectedMachines)},
 			{Object: capi.EmptyCluster(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(r.machinesOfCluster), Predicates: []predicate.Predicate{
 				predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}),
 			}},
 		},
 		Sources: []source.Source{
-			childcluster.NodeSource(r.Client, r.Children, nodeMatters),
-			childcluster.ConnectionSource(r.Client, r.Children),
+			queueing.NodeSource(r.Client, r.Children, nodeMatters),
+			queueing.ConnectionSource(r.Client, r.Children),
 		},
 		Options: controller.Options{
 			MaxConcurrentReconciles: workers,
@@ -130,7 +131,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	}
 	result, err = r.reconcile(ctx, live)
 	if apierrors.IsConflict(err) {
-		return ctrl.Result{RequeueAfter: conflictDelay, Priority: new(childcluster.PriorityOf(sm))}, nil
+		return ctrl.Result{RequeueAfter: conflictDelay, Priority: new(queueing.PriorityOf(sm))}, nil
 	}
 	return result, err
 }
@@ -165,7 +166,7 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	if retry(s.fault) {
 		return ctrl.Result{}, s.fault
 	}
-	return ctrl.Result{RequeueAfter: s.wakeAfter(), Priority: new(childcluster.PriorityOf(sm))}, s.taintErr
+	return ctrl.Result{RequeueAfter: s.wakeAfter(), Priority: new(queueing.PriorityOf(sm))}, s.taintErr
 }
 
 // claim adds the finalizer. The watch event of that write triggers the next reconcile.

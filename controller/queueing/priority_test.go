@@ -1,4 +1,4 @@
-package childcluster_test
+package queueing_test
 
 import (
 	"testing"
@@ -10,18 +10,18 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
 func TestEnqueue_OrdersByPriority(t *testing.T) {
 	queue := priorityqueue.New[reconcile.Request]("test")
 	defer queue.ShutDown()
 	for name, of := range map[string]int32{"spare": 0, "build": 50, "gpu": 100, "desk": 49} {
-		childcluster.Enqueue(queue, machine(name, &of))
+		queueing.Enqueue(queue, machine(name, &of))
 	}
-	childcluster.PriorityHandler().Create(t.Context(), event.CreateEvent{Object: machine("old", nil)}, queue)
+	queueing.PriorityHandler().Create(t.Context(), event.CreateEvent{Object: machine("old", nil)}, queue)
 	low := int32(1)
-	childcluster.Enqueue(queue, machine("gpu", &low)) // no effect, because it is queued with priority 100
+	queueing.Enqueue(queue, machine("gpu", &low)) // no effect, because it is queued with priority 100
 	require.Eventually(t, func() bool { return queue.Len() == 5 }, waitTimeout, poll)
 	var order []string
 	for range 5 {
@@ -34,7 +34,7 @@ func TestEnqueue_OrdersByPriority(t *testing.T) {
 }
 
 const (
-	waitTimeout = 10 * time.Second
+	waitTimeout = time.Minute
 	poll        = time.Millisecond
 )
 

@@ -1,4 +1,6 @@
-package childcluster
+// Package queueing adds ScheduledMachines to work queues, in the order of spec.priority, when they,
+// their Nodes or the connections to their child clusters change.
+package queueing
 
 import (
 	"context"

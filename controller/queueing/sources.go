@@ -1,27 +1,28 @@
-package childcluster
+package queueing
 
 import (
+	"cmp"
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 // NodeSource enqueues the ScheduledMachines whose Nodes changed, in every child cluster that is
 // connected now or later. matters filters the changes: old is nil for a new Node, new for a deleted
 // one. It should drop heartbeats.
-func NodeSource(scheduled client.Reader, children *Cache, matters func(old, new *corev1.Node) bool) source.Source {
-	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
-		return children.OnNode(ctx, func(key ClusterKey, old, node *corev1.Node) {
+func NodeSource(scheduled client.Reader, children *childcluster.Cache, matters func(old, new *corev1.Node) bool) source.Source {
+	return source.Func(func(ctx context.Context, queue Queue) error {
+		return children.OnNode(ctx, func(key childcluster.ClusterKey, old, node *corev1.Node) {
 			if !matters(old, node) {
 				return
 			}
-			name := either(node, old).Name
-			owners, err := OwnersOf(ctx, scheduled, key, name)
+			name := cmp.Or(node, old).Name
+			owners, err := childcluster.OwnersOf(ctx, scheduled, key, name)
 			if err != nil {
 				ctrl.LoggerFrom(ctx).Error(err, "Finding the ScheduledMachine of a Node failed", "cluster", key.String(), "node", name)
 			}
@@ -34,10 +35,10 @@ func NodeSource(scheduled client.Reader, children *Cache, matters func(old, new 
 
 // ConnectionSource enqueues the ScheduledMachines of every child cluster that was connected or
 // lost.
-func ConnectionSource(scheduled client.Reader, children *Cache) source.Source {
-	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
-		children.OnConnection(func(key ClusterKey) {
-			machines, err := MachinesOf(ctx, scheduled, key)
+func ConnectionSource(scheduled client.Reader, children *childcluster.Cache) source.Source {
+	return source.Func(func(ctx context.Context, queue Queue) error {
+		children.OnConnection(func(key childcluster.ClusterKey) {
+			machines, err := childcluster.MachinesOf(ctx, scheduled, key)
 			if err != nil {
 				ctrl.LoggerFrom(ctx).Error(err, "Listing the ScheduledMachines of a child cluster failed", "cluster", key.String())
 			}
@@ -47,11 +48,4 @@ func ConnectionSource(scheduled client.Reader, children *Cache) source.Source {
 		})
 		return nil
 	})
-}
-
-func either(node, old *corev1.Node) *corev1.Node {
-	if node != nil {
-		return node
-	}
-	return old
 }
