@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -187,3 +188,44 @@ func (s *scope) wakeAfter() time.Duration {
 // count the time during which the machine of the controller is suspended, and do not follow changes
 // of its clock.
 const scheduleCheckInterval = 5 * time.Minute
+
+// messageLimit is the maximum length of a message in bytes. The API server accepts eight times as
+// much; a part of the message may come from the child cluster.
+const messageLimit = 4096
+
+// progress is the reason and message of the condition ShuttingDown. The message is also that of the
+// phase.
+type progress struct {
+	reason, message string
+	// stuck reports whether only a user can end the wait.
+	stuck bool
+}
+
+// wait sets what the shutdown waits for.
+func (s *scope) wait(reason, format string, args ...any) {
+	s.progress = &progress{reason: reason, message: short(fmt.Sprintf(format, args...))}
+}
+
+// short truncates a message to messageLimit. It may contain text of other components, for example of
+// a webhook.
+func short(text string) string { return strings.ToValidUTF8(text[:min(len(text), messageLimit)], "") }
+
+// requeueAfter requeues the ScheduledMachine after d at the latest.
+func (s *scope) requeueAfter(d time.Duration) {
+	if s.wake == 0 || d < s.wake {
+		s.wake = max(d, time.Millisecond)
+	}
+}
+
+// progressMessage returns the message about the shutdown.
+func (s *scope) progressMessage() string {
+	if s.progress == nil {
+		return capi.AwaitingMachine
+	}
+	return s.progress.message
+}
+
+func (s *scope) setShuttingDown() {
+	current := cmp.Or(s.progress, &progress{})
+	s.setWhileTrue(v1alpha1.ConditionShuttingDown, s.progress != nil, current.reason, current.message)
+}
