@@ -42,8 +42,6 @@ type Client struct {
 	http   *http.Client
 	dialer *connrotation.Dialer
 	health string
-	// delay is checkDelay, except in tests.
-	delay time.Duration
 
 	mu sync.Mutex
 	// timeout of the next check. It doubles each time a connection is closed. Otherwise a request
@@ -76,7 +74,7 @@ func New(config *rest.Config, userAgent string) (*Client, error) {
 	}
 	return &Client{
 		Interface: objects, rest: whole, http: client, dialer: dialer, health: base.JoinPath("livez", "ping").String(),
-		delay: checkDelay, timeout: minCheckTimeout,
+		timeout: minCheckTimeout,
 	}, nil
 }
 
@@ -97,7 +95,7 @@ func (c *Client) Write(ctx context.Context, request func(context.Context) error)
 func (c *Client) call(ctx context.Context, timeout time.Duration, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	check := time.AfterFunc(c.delay, func() { c.check(ctx) })
+	check := time.AfterFunc(checkDelay, func() { c.check(ctx) })
 	defer check.Stop()
 	return request(ctx)
 }
@@ -111,7 +109,7 @@ func (c *Client) check(ctx context.Context) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(c.delay):
+		case <-time.After(checkDelay):
 		}
 	}
 }

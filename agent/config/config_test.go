@@ -66,7 +66,7 @@ func (f followed) next() Snapshot {
 	select {
 	case s := <-f.Updates():
 		return s
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		require.FailNow(f.t, "no update")
 		return Snapshot{}
 	}

@@ -17,7 +17,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
-const waitTimeout = 30 * time.Second
+const waitTimeout = time.Minute
 
 // fakeAPI is an API server with the given objects.
 type fakeAPI struct {

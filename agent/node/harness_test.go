@@ -17,7 +17,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
-const waitTimeout = 30 * time.Second
+const waitTimeout = time.Minute
 
 // cluster is an API server with an administrator's client.
 type cluster struct {

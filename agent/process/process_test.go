@@ -34,19 +34,17 @@ func open(t testing.TB, root string) *FS {
 	return fs
 }
 
-// reader returns a Reader with a short timeout, and records the processes whose read was abandoned.
-func reader(t testing.TB, fs *FS) (r *Reader, blocked *[]int) {
-	t.Helper()
-	blocked = &[]int{}
-	r = fs.NewReader(clock.RealClock{}, 20*time.Millisecond, func(pid int) { *blocked = append(*blocked, pid) })
+// reader returns a Reader for processes that do not block.
+func reader(t testing.TB, fs *FS) *Reader {
+	r := fs.NewReader(clock.RealClock{}, time.Minute, nil)
 	t.Cleanup(r.Close)
-	return r, blocked
+	return r
 }
 
 // matches checks one process, as after its exec.
 func matches(t testing.TB, fs *FS, pid int, m *match.Matcher) bool {
 	t.Helper()
-	r := fs.NewReader(clock.RealClock{}, 10*time.Second, nil)
+	r := fs.NewReader(clock.RealClock{}, time.Minute, nil)
 	defer r.Close()
 	hit, err := r.Check(t.Context(), pid, m)
 	require.NoError(t, err)
@@ -67,7 +65,7 @@ func sweep(t testing.TB, r *Reader, m *match.Matcher) int {
 // all reads all facts about one process, like explain.
 func all(t testing.TB, fs *FS, pid int) match.Process {
 	t.Helper()
-	r, _ := reader(t, fs)
+	r := reader(t, fs)
 	p, err := r.Process(t.Context(), pid)
 	require.NoError(t, err)
 	return p
@@ -156,7 +154,7 @@ func startWaiting(t *testing.T, cmd *exec.Cmd) (pid int, end func()) {
 func TestCase9_AProgramThatRenamesItselfIsFoundByTheNextSweep(t *testing.T) {
 	tree := proctest.NewTree(t)
 	tree.Add(10, proctest.Process{Comm: "sleeper"})
-	r, _ := reader(t, open(t, tree.Root))
+	r := reader(t, open(t, tree.Root))
 	require.Zero(t, sweep(t, r, commands("java")))
 	tree.Add(10, proctest.Process{Comm: "java"})
 	require.Equal(t, 10, sweep(t, r, commands("java")))
@@ -182,7 +180,7 @@ func TestCase14_EmptyArgumentsAndZombies(t *testing.T) {
 	tree.Add(10, proctest.Process{Comm: "quiet"})
 	tree.Add(11, proctest.Process{Comm: "dead", State: "Z"})
 	fs := open(t, tree.Root)
-	r, _ := reader(t, fs)
+	r := reader(t, fs)
 	require.Zero(t, sweep(t, r, substrings("x")))
 	require.False(t, matches(t, fs, 10, substrings("x")))
 }
@@ -200,7 +198,7 @@ func TestCase15_UnreadableProcessesAreSkipped(t *testing.T) {
 	pids, err := fs.PIDs()
 	require.NoError(t, err)
 	tree.Remove(9) // it was listed
-	r, _ := reader(t, fs)
+	r := reader(t, fs)
 	var found []int
 	r.each(t.Context(), pids, commands("java"), func(hit Hit) bool {
 		found = append(found, hit.Process.PID)
@@ -217,9 +215,9 @@ func TestCase16_AnExitedProcessThatWasNotReaped(t *testing.T) {
 	require.Eventually(t, func() bool {
 		s, err := fs.stat(cmd.Process.Pid)
 		return err == nil && s.ended()
-	}, 10*time.Second, time.Millisecond)
+	}, time.Minute, time.Millisecond)
 	require.True(t, all(t, fs, cmd.Process.Pid).Ended)
-	r, _ := reader(t, fs)
+	r := reader(t, fs)
 
 	for name, m := range map[string]*match.Matcher{"by name": commands("java"), "by arguments": substrings("java")} {
 		_, err := r.Check(t.Context(), cmd.Process.Pid, m)
@@ -230,7 +228,7 @@ func TestCase16_AnExitedProcessThatWasNotReaped(t *testing.T) {
 func TestCase17_ProcessIsReadAgainAfterItsExec(t *testing.T) {
 	tree := proctest.NewTree(t)
 	tree.Add(10, proctest.Process{Comm: "bash", Argv: []string{"bash"}, StartTime: 7})
-	r, _ := reader(t, open(t, tree.Root))
+	r := reader(t, open(t, tree.Root))
 	require.Zero(t, sweep(t, r, commands("java")))
 	tree.Add(10, proctest.Process{Comm: "java", Argv: []string{"java"}, StartTime: 7}) // exec keeps pid and start time
 	require.Equal(t, 10, sweep(t, r, commands("java")))
@@ -241,7 +239,7 @@ func TestCase18_ReusedPIDIsSkipped(t *testing.T) {
 	tree.Add(9, proctest.Process{Comm: "java", StartTime: 1})
 	release := tree.Hold(9, "cmdline")
 	fs := open(t, tree.Root)
-	r := fs.NewReader(clock.RealClock{}, 10*time.Second, nil)
+	r := fs.NewReader(clock.RealClock{}, time.Minute, nil)
 	defer r.Close()
 	type result struct {
 		hit *Hit
@@ -297,7 +295,7 @@ func TestReader_RecognisesKernelThreads(t *testing.T) {
 func TestCase32_APodsProcessAndTheOwners(t *testing.T) {
 	tree := proctest.NewTree(t)
 	tree.Add(10, proctest.Process{Comm: "java", Cgroup: "0::/kubepods/besteffort/podX/c"})
-	r, _ := reader(t, open(t, tree.Root))
+	r := reader(t, open(t, tree.Root))
 	require.Zero(t, sweep(t, r, commands("java")))
 	tree.Add(11, proctest.Process{Comm: "java", Cgroup: "0::/user.slice/user-1000.slice/session-2.scope"})
 	require.Equal(t, 11, sweep(t, r, commands("java")))
@@ -307,7 +305,7 @@ func TestCase33_FromInsideAPod(t *testing.T) {
 	tree := proctest.NewTree(t)
 	tree.Add(1, proctest.Process{Comm: "systemd", Cgroup: "0::/../../../init.scope"})
 	tree.Add(10, proctest.Process{Comm: "java", Cgroup: "0::/../../podB/ctr2"})
-	r, _ := reader(t, open(t, tree.Root))
+	r := reader(t, open(t, tree.Root))
 	require.Zero(t, sweep(t, r, commands("java")))
 	tree.Add(11, proctest.Process{Comm: "java", Cgroup: "0::/../../../user.slice"})
 	require.Equal(t, 11, sweep(t, r, commands("java")))

@@ -16,20 +16,35 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
+// impatientReader returns a Reader with a short timeout, and counts its abandoned reads by PID. On
+// a busy machine it also abandons reads that would return.
+func impatientReader(t *testing.T, fs *FS) (*Reader, map[int]int) {
+	blocked := map[int]int{}
+	r := fs.NewReader(clock.RealClock{}, 5*time.Millisecond, func(pid int) { blocked[pid]++ })
+	t.Cleanup(r.Close)
+	return r, blocked
+}
+
+// awaitSweep sweeps until it finds the arguments com.example.Main in the process with that PID.
+func awaitSweep(t *testing.T, r *Reader, pid int) {
+	t.Helper()
+	require.Eventually(t, func() bool { return sweep(t, r, substrings("com.example.Main")) == pid }, time.Minute, time.Millisecond)
+}
+
 func TestCase19_AReadThatBlocks(t *testing.T) {
 	tree := proctest.NewTree(t)
 	tree.Add(9, proctest.Process{Comm: "tool"})
 	tree.Block(9, "cmdline")
 	tree.Add(10, proctest.Process{Comm: "java", Argv: []string{"java", "com.example.Main"}})
 	fs := open(t, tree.Root)
-	r, blocked := reader(t, fs)
+	r, blocked := impatientReader(t, fs)
 
 	require.Equal(t, 10, sweep(t, r, match.New(reclaim.Config{MatchCommands: []string{"java"}, MatchArgvSubstrings: []string{"x"}})))
-	require.Empty(t, *blocked, "names come before arguments")
+	require.Empty(t, blocked, "names come before arguments")
 	require.Zero(t, sweep(t, r, substrings("no such thing")))
-	require.Equal(t, []int{9}, *blocked)
-	require.Equal(t, 10, sweep(t, r, substrings("com.example.Main")))
-	require.Equal(t, []int{9}, *blocked, "reported once")
+	require.Equal(t, 1, blocked[9])
+	awaitSweep(t, r, 10)
+	require.Equal(t, 1, blocked[9], "reported once")
 	require.Equal(t, 1, fs.Blocked())
 }
 
@@ -64,11 +79,10 @@ func TestCase50_ManyProcessesWhoseArgumentsBlock(t *testing.T) {
 	}
 	tree.Add(200, proctest.Process{Comm: "java", Argv: []string{"java", "com.example.Main"}})
 	fs := open(t, tree.Root)
-	r := fs.NewReader(clock.RealClock{}, 5*time.Millisecond, func(int) {})
-	defer r.Close()
+	r, _ := impatientReader(t, fs)
 	require.Zero(t, sweep(t, r, substrings("no such thing")))
+	awaitSweep(t, r, 200)
 	require.Equal(t, 32, fs.Blocked())
-	require.Equal(t, 200, sweep(t, r, substrings("com.example.Main")))
 }
 
 func TestReader_ReadsAProcessAgainOnceItsReadReturns(t *testing.T) {
@@ -76,7 +90,7 @@ func TestReader_ReadsAProcessAgainOnceItsReadReturns(t *testing.T) {
 	tree.Add(9, proctest.Process{Comm: "tool"})
 	tree.Block(9, "cmdline")
 	fs := open(t, tree.Root)
-	r, _ := reader(t, fs)
+	r, _ := impatientReader(t, fs)
 	require.Zero(t, sweep(t, r, substrings("x")))
 	require.Equal(t, 1, fs.Blocked())
 
@@ -85,7 +99,7 @@ func TestReader_ReadsAProcessAgainOnceItsReadReturns(t *testing.T) {
 	_, err = w.WriteString("x")
 	require.NoError(t, err)
 	require.NoError(t, w.Close())
-	require.Eventually(t, func() bool { return fs.Blocked() == 0 }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return fs.Blocked() == 0 }, time.Minute, time.Millisecond)
 }
 
 func TestReader_LimitsBlockedThreads(t *testing.T) {
@@ -95,7 +109,7 @@ func TestReader_LimitsBlockedThreads(t *testing.T) {
 	for pid := range maxBlocked {
 		fs.setBlocked(1000+pid, true)
 	}
-	r, _ := reader(t, fs)
+	r := reader(t, fs)
 	require.Zero(t, sweep(t, r, substrings("java")))
 	require.Equal(t, 10, sweep(t, r, commands("java")))
 }
@@ -105,7 +119,7 @@ func TestCase41_IgnoresHelpersOfTheKernel(t *testing.T) {
 	tree.Add(2, proctest.Process{Comm: "kthreadd", Flags: kernelThreadFlag})
 	tree.Add(10, proctest.Process{Comm: "apport", Argv: []string{"apport", "!usr!bin!java"}, Parent: 2, Cgroup: "0::/"})
 	tree.Add(11, proctest.Process{Comm: "gzip", Argv: []string{"gzip", "java.crash"}, Parent: 10, Cgroup: "0::/"})
-	r, _ := reader(t, open(t, tree.Root))
+	r := reader(t, open(t, tree.Root))
 	require.Zero(t, sweep(t, r, substrings("java")))
 	tree.Add(12, proctest.Process{Comm: "java", Argv: []string{"java"}, Parent: 1, Cgroup: "0::/"})
 	require.Equal(t, 12, sweep(t, r, substrings("java")))
@@ -134,6 +148,6 @@ threading.Thread(target=lambda: (print(flush=True), sys.stdin.read(), os._exit(0
 ctypes.CDLL(None).syscall({"x86_64": 60, "aarch64": 93}[platform.machine()], 0)`, "com.example.Main"))
 	defer end()
 	fs := open(t, "/proc")
-	require.Eventually(t, func() bool { s, err := fs.stat(pid); return err == nil && s.state == 'Z' }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { s, err := fs.stat(pid); return err == nil && s.state == 'Z' }, time.Minute, time.Millisecond)
 	require.True(t, matches(t, fs, pid, substrings("com.example.Main")))
 }

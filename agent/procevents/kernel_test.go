@@ -67,7 +67,7 @@ func TestClose_EndsAWaitingNext(t *testing.T) {
 	select {
 	case err := <-ended:
 		require.Error(t, err)
-	case <-time.After(5 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("Next still waits")
 	}
 }

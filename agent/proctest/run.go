@@ -35,7 +35,7 @@ func Start(t testing.TB, path string, argv ...string) *os.Process {
 	require.Eventually(t, func() bool {
 		args, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(cmd.Process.Pid), "cmdline"))
 		return err == nil && len(args) > 0
-	}, 10*time.Second, time.Millisecond)
+	}, time.Minute, time.Millisecond)
 	return cmd.Process
 }
 

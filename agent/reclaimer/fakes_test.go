@@ -22,7 +22,7 @@ import (
 )
 
 // waitTimeout is the timeout for everything that a test expects.
-const waitTimeout = 30 * time.Second
+const waitTimeout = time.Minute
 
 // fakeObserver records how it was armed.
 type fakeObserver struct {

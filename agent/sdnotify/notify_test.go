@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -19,10 +20,12 @@ func socket(t *testing.T) func() string {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	t.Setenv("NOTIFY_SOCKET", path)
-	return func() string {
-		require.NoError(t, c.SetReadDeadline(time.Now().Add(100*time.Millisecond)))
+	file, err := c.File()
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = file.Close() })
+	return func() string { // a datagram is in the queue when its sender returns
 		buffer := make([]byte, 1024)
-		n, err := c.Read(buffer)
+		n, _, err := syscall.Recvfrom(int(file.Fd()), buffer, syscall.MSG_DONTWAIT)
 		if err != nil {
 			return ""
 		}

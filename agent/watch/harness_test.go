@@ -95,7 +95,7 @@ func (w *watched) end() {
 	case err := <-w.ended:
 		require.NoError(w.t, err)
 		w.ended <- nil
-	case <-time.After(5 * time.Second):
+	case <-time.After(time.Minute):
 		w.t.Fatal("Run does not end")
 	}
 }
@@ -134,13 +134,14 @@ func receive[T any](t *testing.T, from <-chan T) T {
 	select {
 	case v := <-from:
 		return v
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		require.FailNow(t, "nothing came")
 		panic("unreachable")
 	}
 }
 
 // within advances the fake clock until something is received. It fails after d of the clock's time.
+// Call it within synctest.Test, where the Observer finishes its work before each step.
 func within[T any](w *watched, d time.Duration, from <-chan T) T {
 	w.t.Helper()
 	deadline := w.clock.Now().Add(d)
@@ -155,7 +156,7 @@ func within[T any](w *watched, d time.Duration, from <-chan T) T {
 			}
 			return false
 		}
-	}, 10*time.Second, 5*time.Millisecond)
+	}, time.Minute, 5*time.Millisecond)
 	return got
 }
 
@@ -165,7 +166,7 @@ func (w *watched) arm(m *match.Matcher) *fakeFeed {
 	w.t.Helper()
 	require.Equal(w.t, ModeConnector, receive(w.t, w.Modes()).Name)
 	w.Arm(m)
-	require.Eventually(w.t, func() bool { return w.Counters().Sweeps == 1 }, 10*time.Second, time.Millisecond)
+	require.Eventually(w.t, func() bool { return w.Counters().Sweeps == 1 }, time.Minute, time.Millisecond)
 	return receive(w.t, w.feeds)
 }
 

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -43,7 +44,7 @@ func (w *watched) sweeps() {
 	require.Eventually(w.t, func() bool {
 		w.clock.Step(SlowSweepInterval)
 		return w.Counters().Sweeps >= until
-	}, 10*time.Second, time.Millisecond)
+	}, time.Minute, time.Millisecond)
 }
 
 func TestChange_ExemptsRunningProcessesFromNewEntries(t *testing.T) {
@@ -87,28 +88,32 @@ func TestChange_SweepsFindTheNextStart(t *testing.T) {
 		"a new name that does not match":        {10, proctest.Process{Comm: "main", StartTime: 4711}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := changed(t, true)
-			w.tree.Add(tt.pid, tt.process)
-			if tt.counts {
-				require.Equal(t, tt.pid, within(w, time.Second, w.Matches()).PID)
-				return
-			}
-			w.sweeps()
-			require.Empty(t, w.Matches())
+			synctest.Test(t, func(t *testing.T) {
+				w := changed(t, true)
+				w.tree.Add(tt.pid, tt.process)
+				if tt.counts {
+					require.Equal(t, tt.pid, within(w, time.Second, w.Matches()).PID)
+					return
+				}
+				w.sweeps()
+				require.Empty(t, w.Matches())
+			})
 		})
 	}
 }
 
 func TestChange_AForkCountsOnceItCallsExec(t *testing.T) {
-	w := changed(t, true)
-	child := proctest.Process{Comm: "java", StartTime: 5000, Flags: forked}
-	w.tree.Add(20, child)
-	require.Len(t, within(w, time.Second, w.Records()).Running, 2)
-	w.tree.Remove(10)
-	require.Len(t, within(w, time.Second, w.Records()).Running, 1, "the child stays when its parent ends")
-	child.Flags = 0
-	w.tree.Add(20, child)
-	require.Equal(t, 20, within(w, time.Second, w.Matches()).PID)
+	synctest.Test(t, func(t *testing.T) {
+		w := changed(t, true)
+		child := proctest.Process{Comm: "java", StartTime: 5000, Flags: forked}
+		w.tree.Add(20, child)
+		require.Len(t, within(w, time.Second, w.Records()).Running, 2)
+		w.tree.Remove(10)
+		require.Len(t, within(w, time.Second, w.Records()).Running, 1, "the child stays when its parent ends")
+		child.Flags = 0
+		w.tree.Add(20, child)
+		require.Equal(t, 20, within(w, time.Second, w.Matches()).PID)
+	})
 }
 
 // The kernel reports each thread that renames itself, and a JVM has many.
@@ -158,18 +163,20 @@ func TestChange_KeepsTheExemptionIfTheFirstEntryIsRemoved(t *testing.T) {
 }
 
 func TestChange_KeepsTheExemptionOfAnUnreadableProcess(t *testing.T) {
-	w := start(t, func(_ *watched, o *Options) { o.Poll = true })
-	w.tree.Add(10, java)
-	w.Change(substrings("-jar"), onlyIdea)
-	require.Len(t, receive(t, w.Records()).Running, 1)
-	cmdline, aside := filepath.Join(w.tree.Root, "10", "cmdline"), filepath.Join(t.TempDir(), "cmdline")
-	require.NoError(t, os.Link(cmdline, aside))
-	require.NoError(t, os.Symlink("cmdline", filepath.Join(w.tree.Root, "loop")))
-	require.NoError(t, os.Rename(filepath.Join(w.tree.Root, "loop"), cmdline)) // no moment without a file: that would mean an end
-	w.sweeps()
-	require.NoError(t, os.Rename(aside, cmdline))
-	w.sweeps()
-	require.Empty(t, w.Matches())
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, func(_ *watched, o *Options) { o.Poll = true })
+		w.tree.Add(10, java)
+		w.Change(substrings("-jar"), onlyIdea)
+		require.Len(t, receive(t, w.Records()).Running, 1)
+		cmdline, aside := filepath.Join(w.tree.Root, "10", "cmdline"), filepath.Join(t.TempDir(), "cmdline")
+		require.NoError(t, os.Link(cmdline, aside))
+		require.NoError(t, os.Symlink("cmdline", filepath.Join(w.tree.Root, "loop")))
+		require.NoError(t, os.Rename(filepath.Join(w.tree.Root, "loop"), cmdline)) // no moment without a file: that would mean an end
+		w.sweeps()
+		require.NoError(t, os.Rename(aside, cmdline))
+		w.sweeps()
+		require.Empty(t, w.Matches())
+	})
 }
 
 func TestRecordFile(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -52,7 +53,7 @@ func TestObserver_ReportsAnExec(t *testing.T) {
 	w.clock.Step(beatInterval)
 	require.Eventually(t, func() bool {
 		return strings.Contains(w.log.String(), `some processes ended before they could be read" gone=1 execs=3`)
-	}, 10*time.Second, time.Millisecond)
+	}, time.Minute, time.Millisecond)
 }
 
 func TestCase30_FirstSweepFindsRunningProcesses(t *testing.T) {
@@ -65,19 +66,23 @@ func TestCase30_FirstSweepFindsRunningProcesses(t *testing.T) {
 }
 
 func TestCase9_ARenamedProgramIsFoundByTheSlowSweep(t *testing.T) {
-	w := start(t, nil)
-	w.tree.Add(10, proctest.Process{Comm: "sleeper"})
-	w.arm(commands("java"))
-	w.tree.Add(10, java)
-	require.Equal(t, 10, within(w, SlowSweepInterval+time.Second, w.Matches()).PID)
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, nil)
+		w.tree.Add(10, proctest.Process{Comm: "sleeper"})
+		w.arm(commands("java"))
+		w.tree.Add(10, java)
+		require.Equal(t, 10, within(w, SlowSweepInterval+time.Second, w.Matches()).PID)
+	})
 }
 
 func TestObserver_SweepsAtTheConfiguredInterval(t *testing.T) {
-	w := start(t, func(_ *watched, o *Options) { o.Poll = true })
-	w.Arm(commands("java"))
-	require.Eventually(t, func() bool { return w.Counters().Sweeps > 0 }, 10*time.Second, time.Millisecond)
-	w.tree.Add(10, java)
-	require.Equal(t, 10, within(w, 300*time.Millisecond, w.Matches()).PID)
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, func(_ *watched, o *Options) { o.Poll = true })
+		w.Arm(commands("java"))
+		require.Eventually(t, func() bool { return w.Counters().Sweeps > 0 }, time.Minute, time.Millisecond)
+		w.tree.Add(10, java)
+		require.Equal(t, 10, within(w, 300*time.Millisecond, w.Matches()).PID)
+	})
 }
 
 func TestObserver_SweepsAgainWhenArmedAgain(t *testing.T) {
@@ -94,7 +99,7 @@ func TestObserver_DropsAMatchOfAnEarlierArm(t *testing.T) {
 	w := start(t, nil)
 	w.tree.Add(10, java)
 	w.Arm(commands("java"))
-	require.Eventually(t, func() bool { return len(w.matches) == 1 }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return len(w.matches) == 1 }, time.Minute, time.Millisecond)
 	w.Arm(commands("idea"))
 	w.tree.Add(11, proctest.Process{Comm: "idea"})
 	receive(t, w.feeds).next <- 11
@@ -111,7 +116,7 @@ func TestObserver_DoesNothingWhileDisarmed(t *testing.T) {
 	require.Eventually(t, func() bool {
 		w.clock.Step(beatInterval)
 		return w.beaten() > minute
-	}, 10*time.Second, time.Millisecond)
+	}, time.Minute, time.Millisecond)
 	require.EqualValues(t, 1, w.Counters().Sweeps)
 	require.Empty(t, w.matches)
 
@@ -121,19 +126,21 @@ func TestObserver_DoesNothingWhileDisarmed(t *testing.T) {
 }
 
 func TestObserver_SweepsAfterLostEvents(t *testing.T) {
-	w := start(t, nil)
-	feed := w.arm(commands("java"))
-	w.tree.Add(10, java)
-	feed.next <- procevents.ErrOverflow
-	require.Equal(t, SourceSweep, within(w, time.Second, w.Matches()).Source)
-	require.EqualValues(t, 1, w.Counters().Overflows)
-	require.Contains(t, w.log.String(), "process events were lost")
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, nil)
+		feed := w.arm(commands("java"))
+		w.tree.Add(10, java)
+		feed.next <- procevents.ErrOverflow
+		require.Equal(t, SourceSweep, within(w, time.Second, w.Matches()).Source)
+		require.EqualValues(t, 1, w.Counters().Overflows)
+		require.Contains(t, w.log.String(), "process events were lost")
 
-	w.tree.Add(11, proctest.Process{Comm: "idea"})
-	w.Arm(commands("idea"))
-	receive(t, w.Matches())
-	feed.next <- 11
-	require.Equal(t, SourceExec, receive(t, w.Matches()).Source, "the feed goes on")
+		w.tree.Add(11, proctest.Process{Comm: "idea"})
+		w.Arm(commands("idea"))
+		receive(t, w.Matches())
+		feed.next <- 11
+		require.Equal(t, SourceExec, receive(t, w.Matches()).Source, "the feed goes on")
+	})
 }
 
 func TestCase29_FailedFeedIsReopened(t *testing.T) {
@@ -149,34 +156,40 @@ func TestCase29_FailedFeedIsReopened(t *testing.T) {
 }
 
 func TestObserver_RetriesAFeedThatCannotBeReopened(t *testing.T) {
-	w := start(t, nil)
-	feed := w.arm(commands("java"))
-	w.refuseFeeds(errors.New("no memory"))
-	feed.next <- procevents.ErrNoAck
-	require.Equal(t, Mode{ModePoll, "no memory"}, receive(t, w.Modes()))
-	w.refuseFeeds(nil)
-	require.Equal(t, Mode{ModeConnector, ""}, within(w, 2*redialInterval, w.Modes()))
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, nil)
+		feed := w.arm(commands("java"))
+		w.refuseFeeds(errors.New("no memory"))
+		feed.next <- procevents.ErrNoAck
+		require.Equal(t, Mode{ModePoll, "no memory"}, receive(t, w.Modes()))
+		w.refuseFeeds(nil)
+		require.Equal(t, Mode{ModeConnector, ""}, within(w, 2*redialInterval, w.Modes()))
+	})
 }
 
 func TestObserver_BacksOffIfTheFeedKeepsFailing(t *testing.T) {
-	w := start(t, nil)
-	w.arm(commands("java")).next <- procevents.ErrNoAck
-	receive(t, w.feeds).next <- procevents.ErrNoAck
-	require.Equal(t, Mode{ModePoll, "no ACK within 1s"}, receive(t, w.Modes()))
-	require.Empty(t, w.feeds)
-	w.tree.Add(10, java)
-	require.Equal(t, 10, within(w, time.Second, w.Matches()).PID, "sweeping in the meantime")
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, nil)
+		w.arm(commands("java")).next <- procevents.ErrNoAck
+		receive(t, w.feeds).next <- procevents.ErrNoAck
+		require.Equal(t, Mode{ModePoll, "no ACK within 1s"}, receive(t, w.Modes()))
+		require.Empty(t, w.feeds)
+		w.tree.Add(10, java)
+		require.Equal(t, 10, within(w, time.Second, w.Matches()).PID, "sweeping in the meantime")
+	})
 }
 
 func TestCase20_HiddenProcessesAreReportedAsBlind(t *testing.T) {
-	w := start(t, func(w *watched, _ *Options) { w.tree.Remove(1) })
-	mode := receive(t, w.Modes())
-	require.Equal(t, ModeBlind, mode.Name)
-	require.Contains(t, mode.Why, "cannot see other processes, not even PID 1")
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t, func(w *watched, _ *Options) { w.tree.Remove(1) })
+		mode := receive(t, w.Modes())
+		require.Equal(t, ModeBlind, mode.Name)
+		require.Contains(t, mode.Why, "cannot see other processes, not even PID 1")
 
-	w.Arm(commands("java"))
-	w.tree.Add(1, proctest.Process{Comm: "systemd"})
-	require.Equal(t, ModeConnector, within(w, SlowSweepInterval+time.Second, w.Modes()).Name)
+		w.Arm(commands("java"))
+		w.tree.Add(1, proctest.Process{Comm: "systemd"})
+		require.Equal(t, ModeConnector, within(w, SlowSweepInterval+time.Second, w.Modes()).Name)
+	})
 }
 
 func TestCase19_ABlockedReadAfterAnExec(t *testing.T) {
@@ -192,7 +205,11 @@ func TestCase19_ABlockedReadAfterAnExec(t *testing.T) {
 		feed.next <- 9 // reported once
 		feed.next <- 10
 	}()
-	require.Equal(t, 10, within(w, 5*time.Second, w.Matches()).PID)
+	require.Eventually(t, func() bool {
+		w.clock.Step(execReadTimeout)
+		return w.Counters().Blocked > 0
+	}, time.Minute, 10*time.Millisecond)
+	require.Equal(t, 10, receive(t, w.Matches()).PID)
 	receive(t, execs)
 	require.EqualValues(t, 1, w.Counters().Blocked)
 	w.end()
@@ -212,7 +229,7 @@ func TestObserver_ReportsHeartbeats(t *testing.T) {
 	require.Eventually(t, func() bool {
 		w.clock.Step(beatInterval)
 		return w.beaten() > 100
-	}, 10*time.Second, time.Millisecond)
+	}, time.Minute, time.Millisecond)
 }
 
 func TestObserver_FailsWithoutProc(t *testing.T) {

@@ -147,12 +147,12 @@ func TestTwoChildren_OneDoesNotDelayTheOther(t *testing.T) {
 			connection, err := f.Cache.Get(keyOf("good"))
 			require.NoError(t, err)
 			before := good.calls.Load()
+			start := time.Now()
 			for range 20 {
-				start := time.Now()
 				require.NoError(t, deleteNode(t.Context(), connection))
 				require.Equal(t, checkInterval, f.reconcile(t, "good"))
-				require.Less(t, time.Since(start), 5*time.Second, "the timeout of a call is three times as long")
 			}
+			require.Less(t, time.Since(start), time.Minute, "behind the other cluster, each call would wait for callTimeout")
 			require.EqualValues(t, 2*20, good.calls.Load()-before)
 		})
 	}

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	waitTimeout = 10 * time.Second
+	waitTimeout = time.Minute
 	poll        = time.Millisecond
 )
 

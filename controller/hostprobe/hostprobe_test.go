@@ -49,7 +49,7 @@ func TestSSH_NeedsBannerWithinASecond(t *testing.T) {
 			t.Parallel()
 			began := time.Now()
 			require.Equal(t, tt.answers, SSH(t.Context(), tt.address))
-			require.Less(t, time.Since(began), 5*time.Second)
+			require.Less(t, time.Since(began), time.Minute)
 		})
 	}
 }

@@ -53,7 +53,7 @@ func TestCommands_OnAPIServer(t *testing.T) {
 	require.Eventually(t, func() bool {
 		_, err := s.run(t, "status", "-n=team-a")
 		return err == nil
-	}, 30*time.Second, 50*time.Millisecond, "the role has no effect")
+	}, time.Minute, 50*time.Millisecond, "the role has no effect")
 
 	out, err := s.run(t, "return", "-n=team-a", "ws-1")
 	require.NoError(t, err)

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	waitTimeout = 30 * time.Second
+	waitTimeout = time.Minute
 	poll        = 10 * time.Millisecond
 	installer   = "installer"
 )

@@ -1,14 +1,17 @@
 package cluster
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
-	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 )
@@ -35,20 +38,25 @@ func TestCluster_IgnoresTheDaemonSetsStatus(t *testing.T) {
 	}
 }
 
-// A proxy, or an API server that is shutting down, may accept a watch and end it immediately.
+// endedWatches accepts each watch and ends it immediately, like a proxy or an API server that is
+// shutting down.
+type endedWatches struct{ metadata.ResourceInterface }
+
+func (endedWatches) Watch(context.Context, metav1.ListOptions) (watch.Interface, error) {
+	return watch.NewEmptyWatch(), nil
+}
+
 func TestCluster_BacksOffIfWatchesEndImmediately(t *testing.T) {
-	var watches atomic.Int64
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		watches.Add(1)
-		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(http.StatusOK)
-	}))
-	defer server.Close()
-	c, err := Connect(Options{Config: &rest.Config{Host: server.URL}, NodeName: "ws-1", Namespace: "n", DaemonSet: "d", Clock: clock.RealClock{}})
-	require.NoError(t, err)
-	f := &fixture{t: t, Cluster: c}
-	defer f.run()()
-	require.Never(t, func() bool { return watches.Load() > 3*9 }, 4*time.Second, 100*time.Millisecond, "each pause is twice the last")
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
+		defer cancel()
+		watches := 0
+		watched{api: endedWatches{}}.run(ctx, clock.RealClock{}, func() {
+			watches++
+			require.LessOrEqual(t, watches, 9, "each pause is twice the last")
+		})
+		require.Greater(t, watches, 5)
+	})
 }
 
 func TestCluster_IgnoresA404OfAProxy(t *testing.T) {

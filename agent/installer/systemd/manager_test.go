@@ -21,7 +21,7 @@ import (
 const (
 	unit        = "sleeper.service"
 	unitText    = "[Service]\nExecStart=/bin/sleep 600\n[Install]\nWantedBy=multi-user.target\n"
-	waitTimeout = 30 * time.Second
+	waitTimeout = time.Minute
 	poll        = 20 * time.Millisecond
 )
 

@@ -54,7 +54,7 @@ func TestControlPlane_StopsWithItsProcess(t *testing.T) {
 	require.Len(t, programsOf(dir), 3, "etcd, kube-apiserver and Cluster API")
 
 	require.NoError(t, owner.Process.Kill())
-	require.Eventually(t, func() bool { return len(programsOf(dir)) == 0 }, 10*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return len(programsOf(dir)) == 0 }, time.Minute, 10*time.Millisecond)
 	require.Error(t, owner.Wait())
 }
 

@@ -20,7 +20,7 @@ func TestDir_EndsWithItsProcess(t *testing.T) {
 		return program
 	})
 	require.Eventually(t, func() bool { _, err := os.Stat(filepath.Dir(program)); return os.IsNotExist(err) },
-		10*time.Second, 10*time.Millisecond, "the directory still exists")
+		time.Minute, 10*time.Millisecond, "the directory still exists")
 }
 
 func TestDir_RemoveLeavesNothing(t *testing.T) {

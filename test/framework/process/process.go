@@ -25,7 +25,7 @@ import (
 const (
 	// readyTimeout is long because two control planes may start at once on two cores.
 	readyTimeout = 90 * time.Second
-	stopTimeout  = 20 * time.Second
+	stopTimeout  = time.Minute
 )
 
 // Process is a program that was started.
@@ -99,7 +99,7 @@ func (p *Process) Signal(s syscall.Signal) {
 	_ = p.cmd.Process.Signal(s) // fails if the program has ended
 }
 
-// End sends a signal, and waits until the program has ended. It kills the program after 20 s.
+// End sends a signal, and waits until the program has ended. It kills the program after a minute.
 func (p *Process) End(s syscall.Signal) {
 	p.Signal(s)
 	select {

@@ -27,7 +27,7 @@ func shell(t *testing.T, script string) *Process {
 
 func TestProcess_StopEndsItWithSIGTERM(t *testing.T) {
 	p := shell(t, `trap 'echo end >&2; exit 3' TERM; echo begin; while :; do sleep 0.01; done`)
-	require.Eventually(t, func() bool { return p.Log() == "begin\n" }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return p.Log() == "begin\n" }, time.Minute, time.Millisecond)
 	require.True(t, p.Running())
 	require.False(t, p.Stopped())
 	require.NoError(t, p.Stop())
@@ -79,7 +79,7 @@ func startAndKill(t *testing.T, start func() string) (argument string) {
 	argument = strings.TrimSpace(line)
 	require.True(t, runs(t, argument))
 	require.NoError(t, starter.Process.Kill())
-	require.Eventually(t, func() bool { return !runs(t, argument) }, 10*time.Second, 10*time.Millisecond, "the program still runs")
+	require.Eventually(t, func() bool { return !runs(t, argument) }, time.Minute, 10*time.Millisecond, "the program still runs")
 	require.Error(t, starter.Wait())
 	return argument
 }

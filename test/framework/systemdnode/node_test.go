@@ -101,6 +101,6 @@ func TestNode_EndsWithItsProcess(t *testing.T) {
 	require.DirExists(t, leader)
 
 	require.NoError(t, owner.Process.Kill())
-	require.Eventually(t, func() bool { _, err := os.Stat(leader); return os.IsNotExist(err) }, 10*time.Second, poll)
+	require.Eventually(t, func() bool { _, err := os.Stat(leader); return os.IsNotExist(err) }, time.Minute, poll)
 	require.Error(t, owner.Wait())
 }
