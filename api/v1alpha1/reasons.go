@@ -43,9 +43,31 @@ const (
 	ReasonInSchedule = "InSchedule"
 	// ReasonOutOfSchedule: the schedule is closed.
 	ReasonOutOfSchedule = "OutOfSchedule"
-	// ReasonScheduleDisabled: spec.schedule.enabled is false.
+	// ReasonScheduleDisabled: spec.enabled or spec.schedule.enabled is false.
 	ReasonScheduleDisabled = "ScheduleDisabled"
 )
+
+// Reasons of the condition SpotScheduleResolved. With all but ReasonResolved, the provider's last
+// answer counts; without one, the machine stays out.
+const (
+	// ReasonResolved: the schedule provider has an answer.
+	ReasonResolved = "Resolved"
+	// ReasonProviderCRDNotInstalled: the management cluster does not serve the provider's kind.
+	ReasonProviderCRDNotInstalled = "ProviderCRDNotInstalled"
+	// ReasonProviderNotFound: the provider does not exist in the namespace.
+	ReasonProviderNotFound = "ProviderNotFound"
+	// ReasonProviderForbidden: the controller's role does not allow reading the provider.
+	ReasonProviderForbidden = "ProviderForbidden"
+	// ReasonProviderInvalid: the spec of a TimeBasedSpotSchedule or CapitalMarketsSchedule is invalid.
+	ReasonProviderInvalid = "ProviderInvalid"
+	// ReasonProviderNotReady: the provider has a condition Ready that is not True.
+	ReasonProviderNotReady = "ProviderNotReady"
+	// ReasonStatusActiveMissing: the provider's status.active is missing or not a boolean.
+	ReasonStatusActiveMissing = "StatusActiveMissing"
+)
+
+// ReasonKataNotSupported is the reason of the condition NotActedUpon while spec.kata is set.
+const ReasonKataNotSupported = "KataNotSupported"
 
 // Reasons of the condition MachineReady. Ready has the same reason while the machine is joining.
 const (

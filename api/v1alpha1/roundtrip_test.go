@@ -40,7 +40,7 @@ func (s server) acceptsTheSample(t *testing.T) {
 func (s server) fillsDefaults(t *testing.T) {
 	s.create(t, fromFile(t, "weekend-cron.yaml"))
 	spec := s.stored(t, "weekend").Object["spec"].(map[string]any)
-	require.Equal(t, map[string]any{"cron": "* * * * 0,6", "timezone": "UTC", "enabled": true}, spec["schedule"])
+	require.Equal(t, map[string]any{"cron": "* * * * 0,6"}, spec["schedule"], "a default would also be stored in references")
 	require.EqualValues(t, 50, spec["priority"])
 	require.Equal(t, "5m", spec["gracefulShutdownTimeout"])
 	require.Equal(t, "5m", spec["nodeDrainTimeout"])
@@ -121,6 +121,7 @@ func (s server) keepsStatus(t *testing.T) {
 		Removal: v1alpha1.Removal{NodeName: "with-status", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: at, CordonedAt: &at},
 	}
 	want := sm.Status.DeepCopy()
+	want.NodeRef.APIVersion, want.NodeRef.Kind = "v1", "Node"
 	require.NoError(t, s.client.Status().Update(t.Context(), sm))
 
 	got := &v1alpha1.ScheduledMachine{}

@@ -14,6 +14,8 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
+const reference = "apiVersion: spotschedules.5spot.finos.org/v1alpha1, kind: TimeBasedSpotSchedule, name: nights"
+
 // change is one field of basic.yaml, written over as YAML. An empty value removes the field.
 type change struct{ field, value string }
 
@@ -56,7 +58,11 @@ func (s server) acceptsGoodValues(t *testing.T) {
 		{"spec.gracefulShutdownTimeout", "0s"},
 		{"spec.nodeDrainTimeout", "24h"},
 		{"spec.nodeDrainTimeout", "86400s"},
-		{"spec.priority", "100"},
+		{"spec.priority", "255"},
+		{"spec.schedule", "{" + reference + "}"},
+		{"spec.schedule", "{" + reference + ", timezone: UTC, enabled: true, except: ['2026-12-24']}"}, // stored defaults
+		{"spec.schedule.except", "['2026-12-24T00:00:00Z']"},
+		{"spec.schedule.openUntil", "'2026-12-24T18:00:00+01:00'"},
 		{"spec.killIfCommands", "['a', 'go', 'c++', '/x/', 'é']"},
 		{"spec.killIfCommands", list("name", 100)},
 		{"spec.killIfCommands", "['" + strings.Repeat("é", 256) + "']"},
@@ -171,7 +177,17 @@ func (s server) refusesBadValues(t *testing.T) {
 		{change{"spec.machineTemplate.annotations", "{cluster.x-k8s.io/paused: ''}"}, "spec.machineTemplate.annotations", notes},
 		{change{"spec.machineTemplate.version", "''"}, "spec.machineTemplate.version", "at least 1 chars long"},
 		{change{"spec.priority", "-1"}, "spec.priority", "greater than or equal to 0"},
-		{change{"spec.priority", "101"}, "spec.priority", "less than or equal to 100"},
+		{change{"spec.priority", "256"}, "spec.priority", "less than or equal to 255"},
+		{change{"spec.schedule", "{name: nights}"}, "spec.schedule", "a reference needs apiVersion, kind and name"},
+		{change{"spec.schedule", "{" + reference + ", cron: '* * * * *'}"}, "spec.schedule", "keep one form"},
+		{change{"spec.schedule", "{" + reference + ", timezone: Asia/Tokyo}"}, "spec.schedule", "set it there"},
+		{change{"spec.schedule", "{apiVersion: v1, kind: Secret, name: a}"}, "spec.schedule.apiVersion", "the group must be"},
+		{change{"spec.schedule.except", "['2026-12-24T12:00:00Z']"}, "spec.schedule.except[0]", date},
+		{change{"spec.schedule.openUntil", "'2026-12-24t18:00:00z'"}, "spec.schedule.openUntil", "should match"}, // Go cannot decode it
+		{change{"spec.schedule.openUntil", "'2026-02-30T18:00:00Z'"}, "spec.schedule.openUntil", "date-time"},
+		{change{"spec.kubeconfigSecretRef", "{name: team-b/admin}"}, "spec.kubeconfigSecretRef.name", "in the same namespace"},
+		{change{"spec.bootstrapSpec.metadata", "{labels: {cluster.x-k8s.io/cluster-name: b}}"}, "spec.bootstrapSpec.metadata.labels", "reserved"},
+		{change{"spec.bootstrapSpec.metadata", "{annotations: {5spot.finos.org/adopted: b}}"}, "spec.bootstrapSpec.metadata.annotations", "reserved"},
 		{change{"spec.gracefulShutdownTimeout", "'5'"}, "spec.gracefulShutdownTimeout", timeout},
 		{change{"spec.gracefulShutdownTimeout", "1h30m"}, "spec.gracefulShutdownTimeout", timeout},
 		{change{"spec.nodeDrainTimeout", "25h"}, "spec.nodeDrainTimeout", timeout},
@@ -205,7 +221,7 @@ func (s server) refusesBadValues(t *testing.T) {
 			require.ErrorContains(t, err, tt.at+": ")
 		})
 	}
-	require.ErrorContains(t, s.dryRun(t, change{"spec.afterReclaim", "Hold"}, change{"spec.returnAfter", "1h"}), "spec.returnAfter: only counts with afterReclaim: Return")
+	require.ErrorContains(t, s.dryRun(t, change{"spec.afterReclaim", "Hold"}, change{"spec.returnAfter", "1h"}), "spec.returnAfter: only counts with afterReclaim: Return; set spec.afterReclaim to Return")
 }
 
 func (s server) refusesAnotherCluster(t *testing.T) {

@@ -81,8 +81,8 @@ spec:
                 description: |-
                   afterReclaim decides how long the machine is held out of the cluster after an emergency removal.
                   Return: for spec.returnAfter, or until the annotation 5spot.finos.org/release is set. Hold:
-                  until that annotation is set. DisableSchedule: spec.schedule.enabled is set to false, and the
-                  machine is held out until it is true again.
+                  until that annotation is set. DisableSchedule: spec.schedule.enabled, or spec.enabled if the
+                  schedule is a reference, is set to false, and the machine is held out until it is true again.
                 enum:
                 - Return
                 - Hold
@@ -109,9 +109,38 @@ spec:
                     x-kubernetes-validations:
                     - message: 'kind: CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
+                  metadata:
+                    description: metadata has labels and annotations for the object.
+                      A change applies to the next Machine.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: annotations of the object.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'metadata.annotations: the prefixes cluster.x-k8s.io/
+                            and 5spot.finos.org/ are reserved; use a key of your own,
+                            for example example.org/team'
+                          rule: self.all(k, !k.startsWith('cluster.x-k8s.io/') &&
+                            !k.startsWith('5spot.finos.org/'))
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: labels of the object.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'metadata.labels: the prefixes cluster.x-k8s.io/
+                            and 5spot.finos.org/ are reserved; use a key of your own,
+                            for example example.org/team'
+                          rule: self.all(k, !k.startsWith('cluster.x-k8s.io/') &&
+                            !k.startsWith('5spot.finos.org/'))
+                    type: object
                   spec:
                     description: spec of the object. The provider's own schema validates
-                      it.
+                      it; an unknown field is an error.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -133,6 +162,11 @@ spec:
                 - message: 'spec.clusterName: cannot be changed, because the machine
                     would be left behind in the old cluster; create another ScheduledMachine'
                   rule: self == oldSelf
+              enabled:
+                description: |-
+                  enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
+                  true. spec.schedule.enabled has the same effect. Default: true.
+                type: boolean
               gracefulShutdownTimeout:
                 default: 5m
                 description: |-
@@ -145,6 +179,15 @@ spec:
                 - message: a timeout is a whole number with unit s, m or h, at most
                     24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
+              hostPriority:
+                description: |-
+                  hostPriority is the priority of pods, kubelet and containerd for the host's processors and disks.
+                  Idle (default): they get only what the owner leaves unused. Normal: they compete with the owner's
+                  programs. It applies from the next join of a host that k0smotron reaches over SSH.
+                enum:
+                - Idle
+                - Normal
+                type: string
               infrastructureSpec:
                 description: infrastructureSpec is the template of the infrastructure
                   object, for example a RemoteMachine.
@@ -166,15 +209,75 @@ spec:
                     x-kubernetes-validations:
                     - message: 'kind: CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
+                  metadata:
+                    description: metadata has labels and annotations for the object.
+                      A change applies to the next Machine.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: annotations of the object.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'metadata.annotations: the prefixes cluster.x-k8s.io/
+                            and 5spot.finos.org/ are reserved; use a key of your own,
+                            for example example.org/team'
+                          rule: self.all(k, !k.startsWith('cluster.x-k8s.io/') &&
+                            !k.startsWith('5spot.finos.org/'))
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: labels of the object.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'metadata.labels: the prefixes cluster.x-k8s.io/
+                            and 5spot.finos.org/ are reserved; use a key of your own,
+                            for example example.org/team'
+                          rule: self.all(k, !k.startsWith('cluster.x-k8s.io/') &&
+                            !k.startsWith('5spot.finos.org/'))
+                    type: object
                   spec:
                     description: spec of the object. The provider's own schema validates
-                      it.
+                      it; an unknown field is an error.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
                 - apiVersion
                 - kind
                 - spec
+                type: object
+              kata:
+                description: |-
+                  kata is kept for the earlier version in Rust. The controller does not act on it, and the
+                  condition NotActedUpon reports that.
+                properties:
+                  key:
+                    description: key of the object's data.
+                    maxLength: 253
+                    type: string
+                  kind:
+                    description: kind is ConfigMap or Secret.
+                    enum:
+                    - ConfigMap
+                    - Secret
+                    type: string
+                  name:
+                    description: name of the object.
+                    maxLength: 253
+                    type: string
+                  namespace:
+                    description: namespace of the object.
+                    maxLength: 63
+                    type: string
+                  restartService:
+                    description: restartService is the systemd unit to restart.
+                    maxLength: 255
+                    type: string
+                required:
+                - kind
+                - name
                 type: object
               killIfCommands:
                 description: |-
@@ -203,6 +306,32 @@ spec:
                   killSwitch set to true removes the machine at once, without drain, and keeps it out of the
                   cluster until it is false.
                 type: boolean
+              kubeconfigSecretRef:
+                description: |-
+                  kubeconfigSecretRef is the Secret with the kubeconfig that the controller uses for this machine's
+                  Node. It never falls back to another one. Default: key value of <clusterName>-kubeconfig.
+                properties:
+                  key:
+                    description: 'key of the Secret''s data. Default: value.'
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.kubeconfigSecretRef.key: letters, digits, ''-'',
+                        ''_'' and ''.'', for example value'
+                      rule: self.matches('^[A-Za-z0-9._-]+$')
+                  name:
+                    description: name of the Secret.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.kubeconfigSecretRef.name: the name of a Secret
+                        in the same namespace, for example team-a-limited'
+                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                required:
+                - name
+                type: object
               machineTemplate:
                 description: machineTemplate adds labels, annotations and a version
                   to the Cluster API Machine.
@@ -251,6 +380,17 @@ spec:
                     minLength: 1
                     type: string
                 type: object
+              memoryReserve:
+                description: |-
+                  memoryReserve is the part of the host's memory that pods cannot use: a size such as 8Gi, or a
+                  percentage; 0% reserves nothing. Default: 25%, but at least 4Gi and at most 75%. It applies from
+                  the next join of a host that k0smotron reaches over SSH.
+                maxLength: 16
+                type: string
+                x-kubernetes-validations:
+                - message: 'spec.memoryReserve: a size with unit Mi or Gi, or a percentage
+                    below 100, for example 8Gi or 25%'
+                  rule: self.matches('^(0|[0-9]{1,2}%|[0-9]{1,6}([.][0-9]{1,3})?[MG]i?)$')
               nodeDrainTimeout:
                 default: 5m
                 description: |-
@@ -315,9 +455,9 @@ spec:
                 default: 50
                 description: |-
                   priority decides which machine is handled first when several are due at the same time: the one
-                  with the highest value, from 0 to 100. Default: 50.
+                  with the highest value, from 0 to 255. Default: 50.
                 format: int32
-                maximum: 100
+                maximum: 255
                 minimum: 0
                 type: integer
               returnAfter:
@@ -338,6 +478,17 @@ spec:
               schedule:
                 description: schedule defines when the machine is in the cluster.
                 properties:
+                  apiVersion:
+                    description: |-
+                      apiVersion of the object that spec.schedule refers to, for example
+                      spotschedules.5spot.finos.org/v1alpha1.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.schedule.apiVersion: the group must be spotschedules.5spot.finos.org,
+                        for example spotschedules.5spot.finos.org/v1alpha1'
+                      rule: self.matches('^spotschedules[.]5spot[.]finos[.]org/[A-Za-z0-9][A-Za-z0-9.-]*$')
                   cron:
                     description: |-
                       cron is a cron expression with five fields; the machine is active in every minute that matches.
@@ -366,15 +517,15 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   enabled:
-                    default: true
                     description: |-
                       enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
-                      true.
+                      true. Default: true.
                     type: boolean
                   except:
                     description: |-
                       except lists dates on which the machine is not active, from midnight to midnight in timezone:
                       one date (2026-12-24), or the first and the last of several (2026-12-24/2027-01-02).
+                      2026-12-24T00:00:00Z, which kustomize makes of a date without quotes, is the same date.
                     items:
                       maxLength: 21
                       type: string
@@ -382,7 +533,7 @@ spec:
                       - message: 'spec.schedule.except: a date that exists, or the
                           first and the last of several, for example 2026-12-24 or
                           2026-12-24/2027-01-02'
-                        rule: (self + '/').matches('^((20[0-9]{2}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)/){1,2}$')
+                        rule: (self + '/').matches('^((20[0-9]{2}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?/){1,2}$')
                       - message: 'spec.schedule.except: the first date of a range
                           is the earlier one, for example 2026-12-24/2027-01-02'
                         rule: size(self) < 21 || self.substring(0, 10) <= self.substring(11)
@@ -404,10 +555,34 @@ spec:
                     maxItems: 24
                     type: array
                     x-kubernetes-list-type: atomic
+                  kind:
+                    description: kind of that object, for example TimeBasedSpotSchedule.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.schedule.kind: CamelCase, for example TimeBasedSpotSchedule'
+                      rule: self.matches('^[A-Z][A-Za-z0-9]*$')
+                  name:
+                    description: name of that object, in the namespace of the ScheduledMachine.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.schedule.name: the name of an object, for example
+                        office-hours'
+                      rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                  openUntil:
+                    description: |-
+                      openUntil opens the schedule once, from now until this time, for example 2026-12-24T18:00:00Z.
+                      except, enabled, spec.killSwitch and the hold after a reclaim take precedence.
+                    format: date-time
+                    pattern: ^2[0-9]{3}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])$
+                    type: string
                   timezone:
-                    default: UTC
-                    description: 'timezone is the IANA name of the schedule''s time
-                      zone, for example Europe/Berlin. Default: UTC.'
+                    description: |-
+                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. Default: UTC.
+                      A referenced TimeBasedSpotSchedule or CapitalMarketsSchedule has its own.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -458,6 +633,21 @@ spec:
                     x-kubernetes-list-type: atomic
                 type: object
                 x-kubernetes-validations:
+                - message: 'spec.schedule: a reference needs apiVersion, kind and
+                    name, for example apiVersion: spotschedules.5spot.finos.org/v1alpha1,
+                    kind: TimeBasedSpotSchedule, name: office-hours'
+                  rule: has(self.apiVersion) == has(self.kind) && has(self.kind) ==
+                    has(self.name)
+                - message: 'spec.schedule: a reference (apiVersion, kind, name) excludes
+                    daysOfWeek, hoursOfDay, windows and cron; keep one form'
+                  rule: '!has(self.name) || (!has(self.cron) && (!has(self.windows)
+                    || size(self.windows) == 0) && (!has(self.daysOfWeek) || size(self.daysOfWeek)
+                    == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))'
+                - message: 'spec.schedule.timezone: the time zone of the referenced
+                    schedule counts; set it there, and remove it here'
+                  rule: '!has(self.kind) || !(self.kind in [''TimeBasedSpotSchedule'',
+                    ''CapitalMarketsSchedule'']) || !has(self.timezone) || self.timezone
+                    == ''UTC'''
                 - message: 'spec.schedule: cron excludes daysOfWeek and hoursOfDay;
                     keep one form, for example cron: ''* 9-17 * * 1-5'''
                   rule: '!has(self.cron) || ((!has(self.daysOfWeek) || size(self.daysOfWeek)
@@ -470,10 +660,10 @@ spec:
                     || size(self.hoursOfDay) == 0))'
                 - message: 'spec.schedule: give daysOfWeek and hoursOfDay, for example
                     daysOfWeek: [mon-fri], hoursOfDay: [''9-17''], or windows, or
-                    cron'
-                  rule: has(self.cron) || (has(self.windows) && size(self.windows)
-                    > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay) && size(self.daysOfWeek)
-                    > 0 && size(self.hoursOfDay) > 0)
+                    cron, or a reference'
+                  rule: has(self.name) || has(self.cron) || (has(self.windows) &&
+                    size(self.windows) > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay)
+                    && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)
             required:
             - bootstrapSpec
             - clusterName
@@ -481,8 +671,9 @@ spec:
             - schedule
             type: object
             x-kubernetes-validations:
-            - message: 'spec.returnAfter: only counts with afterReclaim: Return; remove
-                one of the two'
+            - message: 'spec.returnAfter: only counts with afterReclaim: Return; set
+                spec.afterReclaim to Return in the same change (earlier versions stored
+                DisableSchedule by default), or remove spec.returnAfter'
               rule: '!has(self.returnAfter) || !has(self.afterReclaim) || self.afterReclaim
                 == ''Return'''
           status:
@@ -639,7 +830,7 @@ spec:
                 x-kubernetes-list-type: map
               inSchedule:
                 description: inSchedule is true while the schedule is open, even if
-                  spec.schedule.enabled is false.
+                  the machine is disabled.
                 type: boolean
               infrastructureRef:
                 description: infrastructureRef is the object created from spec.infrastructureSpec.
@@ -762,6 +953,15 @@ spec:
                   nodeRef is the machine's Node in the child cluster. While the child cluster is unreachable, it
                   is the last known Node.
                 properties:
+                  apiVersion:
+                    default: v1
+                    description: apiVersion is always v1. The earlier version in Rust
+                      cannot read a reference without it.
+                    type: string
+                  kind:
+                    default: Node
+                    description: kind is always Node.
+                    type: string
                   name:
                     description: name of the Node.
                     type: string
@@ -794,13 +994,29 @@ spec:
                 description: providerID is the Node's identifier at the infrastructure
                   provider.
                 type: string
+              ready:
+                default: false
+                description: ready is true while phase is Active.
+                type: boolean
               reclaim:
                 description: |-
                   reclaim is the record of the last emergency removal that the Node requested, and of the hold
                   that follows it.
                 properties:
+                  annotationsClearedAt:
+                    description: |-
+                      annotationsClearedAt is a time by which the request was no longer on the Node. It is deprecated
+                      in favour of nodeDeletedAt.
+                    format: date-time
+                    type: string
                   cordonedAt:
                     description: cordonedAt is when the Node was cordoned.
+                    format: date-time
+                    type: string
+                  eventRecordedAt:
+                    description: |-
+                      eventRecordedAt is a time by which the event EmergencyReclaim was recorded. It is deprecated in
+                      favour of machineGoneAt.
                     format: date-time
                     type: string
                   id:
@@ -878,10 +1094,16 @@ spec:
                     type: string
                   scheduleDisabledAt:
                     description: |-
-                      scheduleDisabledAt is when the controller set spec.schedule.enabled to false, with afterReclaim:
+                      scheduleDisabledAt is when the controller disabled the schedule, with afterReclaim:
                       DisableSchedule.
                     format: date-time
                     type: string
+                  scheduleDisabledGeneration:
+                    description: |-
+                      scheduleDisabledGeneration is metadata.generation after the controller disabled the schedule.
+                      It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
+                    format: int64
+                    type: integer
                 required:
                 - id
                 - observedAt
@@ -918,6 +1140,1252 @@ spec:
                 required:
                 - machineUID
                 - startedAt
+                type: object
+              spotSchedule:
+                description: spotSchedule is the last answer of the object that spec.schedule
+                  refers to.
+                properties:
+                  active:
+                    description: active is the last answer. It is unset until there
+                      is one.
+                    type: boolean
+                  lastTransitionTime:
+                    description: lastTransitionTime is when active last changed.
+                    format: date-time
+                    type: string
+                  message:
+                    description: message explains the reason.
+                    type: string
+                  providerGeneration:
+                    description: providerGeneration is the generation of the object
+                      that the answer is based on.
+                    format: int64
+                    type: integer
+                  reason:
+                    description: reason why there is no answer, or Resolved.
+                    type: string
+                  resolved:
+                    description: resolved is true if the object gave an answer.
+                    type: boolean
+                required:
+                - resolved
+                type: object
+              termination:
+                description: termination is the record of the last removal by spec.killSwitch.
+                properties:
+                  cordonedAt:
+                    description: cordonedAt is when the Node was cordoned.
+                    format: date-time
+                    type: string
+                  machineDeletedAt:
+                    description: machineDeletedAt is when the API server accepted
+                      the deletion of the Machine.
+                    format: date-time
+                    type: string
+                  machineGoneAt:
+                    description: machineGoneAt is when the Machine no longer existed.
+                      The removal is then complete.
+                    format: date-time
+                    type: string
+                  machineUID:
+                    description: |-
+                      machineUID is the UID of the Machine to delete. A later Machine with the same name is never
+                      deleted.
+                    type: string
+                  nodeDeletedAt:
+                    description: nodeDeletedAt is when the Node was deleted.
+                    format: date-time
+                    type: string
+                  nodeName:
+                    description: nodeName is the name of the Machine's Node.
+                    type: string
+                  nodeUID:
+                    description: nodeUID is the UID of that Node. A later Node with
+                      the same name has another one.
+                    type: string
+                  observedAt:
+                    description: observedAt is when the controller observed the request
+                      or the kill switch.
+                    format: date-time
+                    type: string
+                  podsDeleted:
+                    description: podsDeleted is the number of deleted pods.
+                    format: int32
+                    type: integer
+                  podsDeletedAt:
+                    description: podsDeletedAt is when the API server accepted the
+                      deletion of the last pod.
+                    format: date-time
+                    type: string
+                  podsGoneAt:
+                    description: |-
+                      podsGoneAt is when no pod of the Node was left in the API, or the controller stopped waiting for
+                      that.
+                    format: date-time
+                    type: string
+                required:
+                - observedAt
+                type: object
+            type: object
+        required:
+        - spec
+        type: object
+        x-kubernetes-validations:
+        - message: 'metadata.name: at most 63 characters, because the Machine and
+            its Node carry the same name, for example ws-1'
+          rule: size(self.metadata.name) <= 63
+    served: true
+    storage: false
+    subresources:
+      status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .status.phase
+      name: Phase
+      type: string
+    - jsonPath: .status.nodeRef.name
+      name: Node
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Scheduled")].status
+      name: Scheduled
+      type: string
+    - jsonPath: .status.nextActivation
+      name: Opens
+      type: string
+    - jsonPath: .status.reclaim.returnsAt
+      name: Returns
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
+    - jsonPath: .status.message
+      name: Message
+      priority: 1
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: ScheduledMachine lends a physical machine to a child cluster
+          on a schedule.
+        properties:
+          apiVersion:
+            description: |-
+              APIVersion defines the versioned schema of this representation of an object.
+              Servers should convert recognized schemas to the latest internal value, and
+              may reject unrecognized values.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            type: string
+          kind:
+            description: |-
+              Kind is a string value representing the REST resource this object represents.
+              Servers may infer this from the endpoint the client submits requests to.
+              Cannot be updated.
+              In CamelCase.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: spec is the desired state of the machine.
+            properties:
+              afterReclaim:
+                default: Return
+                description: |-
+                  afterReclaim decides how long the machine is held out of the cluster after an emergency removal.
+                  Return: for spec.returnAfter, or until the annotation 5spot.finos.org/release is set. Hold:
+                  until that annotation is set. DisableSchedule: spec.schedule.enabled, or spec.enabled if the
+                  schedule is a reference, is set to false, and the machine is held out until it is true again.
+                enum:
+                - Return
+                - Hold
+                - DisableSchedule
+                type: string
+              bootstrapSpec:
+                description: bootstrapSpec is the template of the bootstrap object,
+                  for example a K0sWorkerConfig.
+                properties:
+                  apiVersion:
+                    description: apiVersion of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
+                    maxLength: 128
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'apiVersion: the group must be bootstrap.cluster.x-k8s.io,
+                        infrastructure.cluster.x-k8s.io or k0smotron.io, for example
+                        infrastructure.cluster.x-k8s.io/v1beta1'
+                      rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
+                  kind:
+                    description: kind of the object, for example K0sWorkerConfig.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'kind: CamelCase, for example K0sWorkerConfig'
+                      rule: self.matches('^[A-Z][A-Za-z0-9]*$')
+                  metadata:
+                    description: metadata has labels and annotations for the object.
+                      A change applies to the next Machine.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: annotations of the object.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'metadata.annotations: the prefixes cluster.x-k8s.io/
+                            and 5spot.finos.org/ are reserved; use a key of your own,
+                            for example example.org/team'
+                          rule: self.all(k, !k.startsWith('cluster.x-k8s.io/') &&
+                            !k.startsWith('5spot.finos.org/'))
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: labels of the object.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'metadata.labels: the prefixes cluster.x-k8s.io/
+                            and 5spot.finos.org/ are reserved; use a key of your own,
+                            for example example.org/team'
+                          rule: self.all(k, !k.startsWith('cluster.x-k8s.io/') &&
+                            !k.startsWith('5spot.finos.org/'))
+                    type: object
+                  spec:
+                    description: spec of the object. The provider's own schema validates
+                      it; an unknown field is an error.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                required:
+                - apiVersion
+                - kind
+                - spec
+                type: object
+              clusterName:
+                description: |-
+                  clusterName is the Cluster API Cluster that the machine joins. It is in the same namespace, and
+                  so is its kubeconfig Secret, <clusterName>-kubeconfig. It cannot be changed.
+                maxLength: 63
+                minLength: 1
+                type: string
+                x-kubernetes-validations:
+                - message: 'spec.clusterName: letters, digits, ''-'', ''.'' and ''_'',
+                    starting with a letter or digit, for example team-a'
+                  rule: self.matches('^[A-Za-z0-9][A-Za-z0-9._-]*$')
+                - message: 'spec.clusterName: cannot be changed, because the machine
+                    would be left behind in the old cluster; create another ScheduledMachine'
+                  rule: self == oldSelf
+              enabled:
+                description: |-
+                  enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
+                  true. spec.schedule.enabled has the same effect. Default: true.
+                type: boolean
+              gracefulShutdownTimeout:
+                default: 5m
+                description: |-
+                  gracefulShutdownTimeout is the time between the end of the schedule and the start of the drain:
+                  a whole number with unit s, m or h, at most 24h. If the schedule begins again before it is over,
+                  the machine stays in the cluster. Emergency removals ignore it.
+                maxLength: 8
+                type: string
+                x-kubernetes-validations:
+                - message: a timeout is a whole number with unit s, m or h, at most
+                    24h, for example 5m
+                  rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
+              hostPriority:
+                description: |-
+                  hostPriority is the priority of pods, kubelet and containerd for the host's processors and disks.
+                  Idle (default): they get only what the owner leaves unused. Normal: they compete with the owner's
+                  programs. It applies from the next join of a host that k0smotron reaches over SSH.
+                enum:
+                - Idle
+                - Normal
+                type: string
+              infrastructureSpec:
+                description: infrastructureSpec is the template of the infrastructure
+                  object, for example a RemoteMachine.
+                properties:
+                  apiVersion:
+                    description: apiVersion of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
+                    maxLength: 128
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'apiVersion: the group must be bootstrap.cluster.x-k8s.io,
+                        infrastructure.cluster.x-k8s.io or k0smotron.io, for example
+                        infrastructure.cluster.x-k8s.io/v1beta1'
+                      rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
+                  kind:
+                    description: kind of the object, for example K0sWorkerConfig.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'kind: CamelCase, for example K0sWorkerConfig'
+                      rule: self.matches('^[A-Z][A-Za-z0-9]*$')
+                  metadata:
+                    description: metadata has labels and annotations for the object.
+                      A change applies to the next Machine.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: annotations of the object.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'metadata.annotations: the prefixes cluster.x-k8s.io/
+                            and 5spot.finos.org/ are reserved; use a key of your own,
+                            for example example.org/team'
+                          rule: self.all(k, !k.startsWith('cluster.x-k8s.io/') &&
+                            !k.startsWith('5spot.finos.org/'))
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: labels of the object.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'metadata.labels: the prefixes cluster.x-k8s.io/
+                            and 5spot.finos.org/ are reserved; use a key of your own,
+                            for example example.org/team'
+                          rule: self.all(k, !k.startsWith('cluster.x-k8s.io/') &&
+                            !k.startsWith('5spot.finos.org/'))
+                    type: object
+                  spec:
+                    description: spec of the object. The provider's own schema validates
+                      it; an unknown field is an error.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                required:
+                - apiVersion
+                - kind
+                - spec
+                type: object
+              kata:
+                description: |-
+                  kata is kept for the earlier version in Rust. The controller does not act on it, and the
+                  condition NotActedUpon reports that.
+                properties:
+                  key:
+                    description: key of the object's data.
+                    maxLength: 253
+                    type: string
+                  kind:
+                    description: kind is ConfigMap or Secret.
+                    enum:
+                    - ConfigMap
+                    - Secret
+                    type: string
+                  name:
+                    description: name of the object.
+                    maxLength: 253
+                    type: string
+                  namespace:
+                    description: namespace of the object.
+                    maxLength: 63
+                    type: string
+                  restartService:
+                    description: restartService is the systemd unit to restart.
+                    maxLength: 255
+                    type: string
+                required:
+                - kind
+                - name
+                type: object
+              killIfCommands:
+                description: |-
+                  killIfCommands lists programs whose start on the host removes the machine from the cluster at
+                  once. Each entry is compared with the command name of a process and searched for in its
+                  arguments. If the list is empty, no agent is installed and requests from the Node are ignored.
+                items:
+                  maxLength: 256
+                  minLength: 1
+                  type: string
+                  x-kubernetes-validations:
+                  - message: 'spec.killIfCommands: an entry is one line without NUL,
+                      for example java'
+                    rule: '!self.contains(''\n'') && !self.contains(''\u0000'')'
+                  - message: 'spec.killIfCommands: an entry with ''/'' or a space
+                      is searched for in every process''s arguments and needs at least
+                      3 characters, for example /opt/idea/'
+                    rule: self.matches('[^ ]') && (size(self) >= 3 || !self.matches('[
+                      /]'))
+                maxItems: 100
+                type: array
+                x-kubernetes-list-type: atomic
+              killSwitch:
+                default: false
+                description: |-
+                  killSwitch set to true removes the machine at once, without drain, and keeps it out of the
+                  cluster until it is false.
+                type: boolean
+              kubeconfigSecretRef:
+                description: |-
+                  kubeconfigSecretRef is the Secret with the kubeconfig that the controller uses for this machine's
+                  Node. It never falls back to another one. Default: key value of <clusterName>-kubeconfig.
+                properties:
+                  key:
+                    description: 'key of the Secret''s data. Default: value.'
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.kubeconfigSecretRef.key: letters, digits, ''-'',
+                        ''_'' and ''.'', for example value'
+                      rule: self.matches('^[A-Za-z0-9._-]+$')
+                  name:
+                    description: name of the Secret.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.kubeconfigSecretRef.name: the name of a Secret
+                        in the same namespace, for example team-a-limited'
+                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                required:
+                - name
+                type: object
+              machineTemplate:
+                description: machineTemplate adds labels, annotations and a version
+                  to the Cluster API Machine.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: annotations of the Machine.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'spec.machineTemplate.annotations: keys of cluster.x-k8s.io
+                        and 5spot.finos.org/scheduled-machine-uid are set by CAPI
+                        and the controller; use a key of your own, for example example.org/team'
+                      rule: self.all(k, !k.matches('^([A-Za-z0-9-]+\\.)*cluster\\.x-k8s\\.io')
+                        && k != '5spot.finos.org/scheduled-machine-uid')
+                    - message: 'spec.machineTemplate.annotations: a key is an optional
+                        DNS prefix and ''/'', then at most 63 letters, digits, ''-'',
+                        ''_'' and ''.'', for example example.org/team'
+                      rule: self.all(k, k.matches('^([A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?([.][A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      labels of the Machine. Cluster API copies those with the prefixes node-role.kubernetes.io and
+                      node.cluster.x-k8s.io to the Node.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'spec.machineTemplate.labels: keys of cluster.x-k8s.io
+                        and 5spot.finos.org/scheduled-machine are set by CAPI and
+                        the controller; use a key of your own, for example example.org/team,
+                        or node.cluster.x-k8s.io/team to have CAPI put it on the Node'
+                      rule: self.all(k, (!k.matches('^([A-Za-z0-9-]+\\.)*cluster\\.x-k8s\\.io')
+                        || k.startsWith('node.cluster.x-k8s.io/')) && k != '5spot.finos.org/scheduled-machine')
+                    - message: 'spec.machineTemplate.labels: a key is an optional
+                        DNS prefix and ''/'', then at most 63 letters, digits, ''-'',
+                        ''_'' and ''.''; a value is at most 63 of these, for example
+                        example.org/team: a'
+                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                        && size(self[k]) <= 63)
+                  version:
+                    description: version is the Kubernetes version of the Machine.
+                      Bootstrap providers such as kubeadm need it.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                type: object
+              memoryReserve:
+                description: |-
+                  memoryReserve is the part of the host's memory that pods cannot use: a size such as 8Gi, or a
+                  percentage; 0% reserves nothing. Default: 25%, but at least 4Gi and at most 75%. It applies from
+                  the next join of a host that k0smotron reaches over SSH.
+                maxLength: 16
+                type: string
+                x-kubernetes-validations:
+                - message: 'spec.memoryReserve: a size with unit Mi or Gi, or a percentage
+                    below 100, for example 8Gi or 25%'
+                  rule: self.matches('^(0|[0-9]{1,2}%|[0-9]{1,6}([.][0-9]{1,3})?[MG]i?)$')
+              nodeDrainTimeout:
+                default: 5m
+                description: |-
+                  nodeDrainTimeout is the maximum duration of the drain at the end of the schedule: a whole number
+                  with unit s, m or h, at most 24h. After it, the machine is removed together with the remaining
+                  pods, even if a PodDisruptionBudget protects them. 0s means no limit, except ten minutes while
+                  the child cluster is unreachable. Emergency removals ignore it.
+                maxLength: 8
+                type: string
+                x-kubernetes-validations:
+                - message: a timeout is a whole number with unit s, m or h, at most
+                    24h, for example 5m
+                  rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
+              nodeTaints:
+                description: nodeTaints are applied to the Node when it is Ready.
+                items:
+                  description: NodeTaint is a taint that the controller keeps on the
+                    Node.
+                  properties:
+                    effect:
+                      description: effect of the taint.
+                      enum:
+                      - NoSchedule
+                      - PreferNoSchedule
+                      - NoExecute
+                      type: string
+                    key:
+                      description: key of the taint.
+                      maxLength: 317
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'spec.nodeTaints.key: an optional DNS prefix and
+                          ''/'', then at most 63 letters, digits, ''-'', ''_'' and
+                          ''.'', for example example.org/workload'
+                        rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                          && self.indexOf('/') <= 253
+                      - message: 'spec.nodeTaints.key: the prefixes 5spot.finos.org/,
+                          kubernetes.io/, node.kubernetes.io/ and node-role.kubernetes.io/
+                          are reserved; use your own, for example workload'
+                        rule: '!self.matches(''^(5spot\\.finos\\.org|kubernetes\\.io|node\\.kubernetes\\.io|node-role\\.kubernetes\\.io)/'')'
+                    value:
+                      description: value of the taint.
+                      maxLength: 63
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'spec.nodeTaints.value: letters, digits, ''-'', ''_''
+                          and ''.'', beginning and ending with a letter or digit,
+                          for example batch'
+                        rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                  required:
+                  - effect
+                  - key
+                  type: object
+                maxItems: 50
+                type: array
+                x-kubernetes-list-map-keys:
+                - key
+                - effect
+                x-kubernetes-list-type: map
+              priority:
+                default: 50
+                description: |-
+                  priority decides which machine is handled first when several are due at the same time: the one
+                  with the highest value, from 0 to 255. Default: 50.
+                format: int32
+                maximum: 255
+                minimum: 0
+                type: integer
+              returnAfter:
+                description: |-
+                  returnAfter is how long the machine is held out with afterReclaim: Return: a whole number with
+                  unit s, m, h or d, at most 7d. Default: 12h. After that the machine joins when its schedule is
+                  open and none of the programs in killIfCommands runs on the host. If its Machine is created
+                  within an hour, and it is reclaimed again within an hour of joining, it is held out twice as
+                  long as the last time, at least 10 minutes and at most 7 days.
+                maxLength: 8
+                type: string
+                x-kubernetes-validations:
+                - message: 'spec.returnAfter: a whole number with unit s, m, h or
+                    d, at most 7d, for example 12h'
+                  rule: 'self.matches(''^[0-9]{1,6}[smhd]$'') && (self.endsWith(''d'')
+                    ? int(self.substring(0, size(self) - 1)) <= 7 : duration(self)
+                    <= duration(''168h''))'
+              schedule:
+                description: schedule defines when the machine is in the cluster.
+                properties:
+                  apiVersion:
+                    description: |-
+                      apiVersion of the object that spec.schedule refers to, for example
+                      spotschedules.5spot.finos.org/v1alpha1.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.schedule.apiVersion: the group must be spotschedules.5spot.finos.org,
+                        for example spotschedules.5spot.finos.org/v1alpha1'
+                      rule: self.matches('^spotschedules[.]5spot[.]finos[.]org/[A-Za-z0-9][A-Za-z0-9.-]*$')
+                  cron:
+                    description: |-
+                      cron is a cron expression with five fields; the machine is active in every minute that matches.
+                      Excludes daysOfWeek, hoursOfDay and windows.
+                    maxLength: 256
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.schedule.cron: five fields, minute, hour, day
+                        of month, month and day of week, for example ''* 9-17 * *
+                        1-5'''
+                      rule: self.matches('^[ \\t]*[0-9A-Za-z*,/?-]+([ \\t]+[0-9A-Za-z*,/?-]+){4}[
+                        \\t]*$')
+                  daysOfWeek:
+                    description: daysOfWeek lists days (mon), ranges (mon-fri, fri-mon
+                      wraps), or both separated by commas.
+                    items:
+                      maxLength: 64
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'daysOfWeek: days and ranges of days, for example
+                          mon-fri or sat,sun'
+                        rule: self.lowerAscii().matches('^ *(mon|tue|wed|thu|fri|sat|sun)(
+                          *- *(mon|tue|wed|thu|fri|sat|sun))?( *, *(mon|tue|wed|thu|fri|sat|sun)(
+                          *- *(mon|tue|wed|thu|fri|sat|sun))?)* *$')
+                    maxItems: 7
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  enabled:
+                    description: |-
+                      enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
+                      true. Default: true.
+                    type: boolean
+                  except:
+                    description: |-
+                      except lists dates on which the machine is not active, from midnight to midnight in timezone:
+                      one date (2026-12-24), or the first and the last of several (2026-12-24/2027-01-02).
+                      2026-12-24T00:00:00Z, which kustomize makes of a date without quotes, is the same date.
+                    items:
+                      maxLength: 21
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'spec.schedule.except: a date that exists, or the
+                          first and the last of several, for example 2026-12-24 or
+                          2026-12-24/2027-01-02'
+                        rule: (self + '/').matches('^((20[0-9]{2}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?/){1,2}$')
+                      - message: 'spec.schedule.except: the first date of a range
+                          is the earlier one, for example 2026-12-24/2027-01-02'
+                        rule: size(self) < 21 || self.substring(0, 10) <= self.substring(11)
+                    maxItems: 100
+                    type: array
+                    x-kubernetes-list-type: set
+                  hoursOfDay:
+                    description: |-
+                      hoursOfDay lists hours (9), ranges (9-17 ends at 18:00, 22-6 wraps), or both separated by
+                      commas.
+                    items:
+                      maxLength: 96
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'hoursOfDay: hours 0 to 23 and ranges, for example
+                          9-17 or 22-6'
+                        rule: self.matches('^ *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?(
+                          *, *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?)* *$')
+                    maxItems: 24
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  kind:
+                    description: kind of that object, for example TimeBasedSpotSchedule.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.schedule.kind: CamelCase, for example TimeBasedSpotSchedule'
+                      rule: self.matches('^[A-Z][A-Za-z0-9]*$')
+                  name:
+                    description: name of that object, in the namespace of the ScheduledMachine.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.schedule.name: the name of an object, for example
+                        office-hours'
+                      rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                  openUntil:
+                    description: |-
+                      openUntil opens the schedule once, from now until this time, for example 2026-12-24T18:00:00Z.
+                      except, enabled, spec.killSwitch and the hold after a reclaim take precedence.
+                    format: date-time
+                    pattern: ^2[0-9]{3}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])$
+                    type: string
+                  timezone:
+                    description: |-
+                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. Default: UTC.
+                      A referenced TimeBasedSpotSchedule or CapitalMarketsSchedule has its own.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                  windows:
+                    description: |-
+                      windows lists several pairs of daysOfWeek and hoursOfDay; the machine is active in each of them.
+                      Excludes daysOfWeek, hoursOfDay and cron.
+                    items:
+                      description: Window is a pair of days and hours. The machine
+                        is active in the listed hours of the listed days.
+                      properties:
+                        daysOfWeek:
+                          description: daysOfWeek is as in spec.schedule.
+                          items:
+                            maxLength: 64
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'daysOfWeek: days and ranges of days, for example
+                                mon-fri or sat,sun'
+                              rule: self.lowerAscii().matches('^ *(mon|tue|wed|thu|fri|sat|sun)(
+                                *- *(mon|tue|wed|thu|fri|sat|sun))?( *, *(mon|tue|wed|thu|fri|sat|sun)(
+                                *- *(mon|tue|wed|thu|fri|sat|sun))?)* *$')
+                          maxItems: 7
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        hoursOfDay:
+                          description: hoursOfDay is as in spec.schedule.
+                          items:
+                            maxLength: 96
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'hoursOfDay: hours 0 to 23 and ranges, for
+                                example 9-17 or 22-6'
+                              rule: self.matches('^ *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?(
+                                *, *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?)*
+                                *$')
+                          maxItems: 24
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - daysOfWeek
+                      - hoursOfDay
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
+                x-kubernetes-validations:
+                - message: 'spec.schedule: a reference needs apiVersion, kind and
+                    name, for example apiVersion: spotschedules.5spot.finos.org/v1alpha1,
+                    kind: TimeBasedSpotSchedule, name: office-hours'
+                  rule: has(self.apiVersion) == has(self.kind) && has(self.kind) ==
+                    has(self.name)
+                - message: 'spec.schedule: a reference (apiVersion, kind, name) excludes
+                    daysOfWeek, hoursOfDay, windows and cron; keep one form'
+                  rule: '!has(self.name) || (!has(self.cron) && (!has(self.windows)
+                    || size(self.windows) == 0) && (!has(self.daysOfWeek) || size(self.daysOfWeek)
+                    == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))'
+                - message: 'spec.schedule.timezone: the time zone of the referenced
+                    schedule counts; set it there, and remove it here'
+                  rule: '!has(self.kind) || !(self.kind in [''TimeBasedSpotSchedule'',
+                    ''CapitalMarketsSchedule'']) || !has(self.timezone) || self.timezone
+                    == ''UTC'''
+                - message: 'spec.schedule: cron excludes daysOfWeek and hoursOfDay;
+                    keep one form, for example cron: ''* 9-17 * * 1-5'''
+                  rule: '!has(self.cron) || ((!has(self.daysOfWeek) || size(self.daysOfWeek)
+                    == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))'
+                - message: 'spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay;
+                    move the days and hours into a window, for example windows: [{daysOfWeek:
+                    [mon-fri], hoursOfDay: [''19-6'']}]'
+                  rule: '!has(self.windows) || size(self.windows) == 0 || (!has(self.cron)
+                    && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay)
+                    || size(self.hoursOfDay) == 0))'
+                - message: 'spec.schedule: give daysOfWeek and hoursOfDay, for example
+                    daysOfWeek: [mon-fri], hoursOfDay: [''9-17''], or windows, or
+                    cron, or a reference'
+                  rule: has(self.name) || has(self.cron) || (has(self.windows) &&
+                    size(self.windows) > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay)
+                    && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)
+            required:
+            - bootstrapSpec
+            - clusterName
+            - infrastructureSpec
+            - schedule
+            type: object
+            x-kubernetes-validations:
+            - message: 'spec.returnAfter: only counts with afterReclaim: Return; set
+                spec.afterReclaim to Return in the same change (earlier versions stored
+                DisableSchedule by default), or remove spec.returnAfter'
+              rule: '!has(self.returnAfter) || !has(self.afterReclaim) || self.afterReclaim
+                == ''Return'''
+          status:
+            description: status is the observed state of the machine.
+            properties:
+              appliedNodeTaints:
+                description: |-
+                  appliedNodeTaints are the taints that the controller owns on the Node. It lists a taint here
+                  before it applies it, and never removes a taint that is not listed.
+                items:
+                  description: NodeTaint is a taint that the controller keeps on the
+                    Node.
+                  properties:
+                    effect:
+                      description: effect of the taint.
+                      enum:
+                      - NoSchedule
+                      - PreferNoSchedule
+                      - NoExecute
+                      type: string
+                    key:
+                      description: key of the taint.
+                      maxLength: 317
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'spec.nodeTaints.key: an optional DNS prefix and
+                          ''/'', then at most 63 letters, digits, ''-'', ''_'' and
+                          ''.'', for example example.org/workload'
+                        rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                          && self.indexOf('/') <= 253
+                      - message: 'spec.nodeTaints.key: the prefixes 5spot.finos.org/,
+                          kubernetes.io/, node.kubernetes.io/ and node-role.kubernetes.io/
+                          are reserved; use your own, for example workload'
+                        rule: '!self.matches(''^(5spot\\.finos\\.org|kubernetes\\.io|node\\.kubernetes\\.io|node-role\\.kubernetes\\.io)/'')'
+                    value:
+                      description: value of the taint.
+                      maxLength: 63
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'spec.nodeTaints.value: letters, digits, ''-'', ''_''
+                          and ''.'', beginning and ending with a letter or digit,
+                          for example batch'
+                        rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                  required:
+                  - effect
+                  - key
+                  type: object
+                maxItems: 100
+                type: array
+                x-kubernetes-list-type: atomic
+              bootstrapRef:
+                description: bootstrapRef is the object created from spec.bootstrapSpec.
+                properties:
+                  apiVersion:
+                    description: API version of the referent.
+                    type: string
+                  fieldPath:
+                    description: |-
+                      If referring to a piece of an object instead of an entire object, this string
+                      should contain a valid JSON/Go field access statement, such as desiredState.manifest.containers[2].
+                      For example, if the object reference is to a container within a pod, this would take on a value like:
+                      "spec.containers{name}" (where "name" refers to the name of the container that triggered
+                      the event) or if no container name is specified "spec.containers[2]" (container with
+                      index 2 in this pod). This syntax is chosen only to have some well-defined way of
+                      referencing a part of an object.
+                    type: string
+                  kind:
+                    description: |-
+                      Kind of the referent.
+                      More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+                    type: string
+                  name:
+                    description: |-
+                      Name of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    type: string
+                  namespace:
+                    description: |-
+                      Namespace of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/
+                    type: string
+                  resourceVersion:
+                    description: |-
+                      Specific resourceVersion to which this reference is made, if any.
+                      More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#concurrency-control-and-consistency
+                    type: string
+                  uid:
+                    description: |-
+                      UID of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#uids
+                    type: string
+                type: object
+                x-kubernetes-map-type: atomic
+              conditions:
+                description: conditions are the current conditions of the machine.
+                items:
+                  description: Condition contains details for one aspect of the current
+                    state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: |-
+                        lastTransitionTime is the last time the condition transitioned from one status to another.
+                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: |-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: |-
+                        observedGeneration represents the .metadata.generation that the condition was set based upon.
+                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
+                        with respect to the current state of the instance.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: |-
+                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
+                        Producers of specific condition types may define expected values and meanings for this field,
+                        and whether the values are considered a guaranteed API.
+                        The value should be a CamelCase string.
+                        This field may not be empty.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              inSchedule:
+                description: inSchedule is true while the schedule is open, even if
+                  the machine is disabled.
+                type: boolean
+              infrastructureRef:
+                description: infrastructureRef is the object created from spec.infrastructureSpec.
+                properties:
+                  apiVersion:
+                    description: API version of the referent.
+                    type: string
+                  fieldPath:
+                    description: |-
+                      If referring to a piece of an object instead of an entire object, this string
+                      should contain a valid JSON/Go field access statement, such as desiredState.manifest.containers[2].
+                      For example, if the object reference is to a container within a pod, this would take on a value like:
+                      "spec.containers{name}" (where "name" refers to the name of the container that triggered
+                      the event) or if no container name is specified "spec.containers[2]" (container with
+                      index 2 in this pod). This syntax is chosen only to have some well-defined way of
+                      referencing a part of an object.
+                    type: string
+                  kind:
+                    description: |-
+                      Kind of the referent.
+                      More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+                    type: string
+                  name:
+                    description: |-
+                      Name of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    type: string
+                  namespace:
+                    description: |-
+                      Namespace of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/
+                    type: string
+                  resourceVersion:
+                    description: |-
+                      Specific resourceVersion to which this reference is made, if any.
+                      More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#concurrency-control-and-consistency
+                    type: string
+                  uid:
+                    description: |-
+                      UID of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#uids
+                    type: string
+                type: object
+                x-kubernetes-map-type: atomic
+              lastHost:
+                description: |-
+                  lastHost identifies the host of a Node that has another name than the ScheduledMachine. If the
+                  host registers that Node without a Machine, the controller removes the Node.
+                properties:
+                  machineID:
+                    description: machineID is the machine ID that the kubelet reports.
+                    type: string
+                  nodeName:
+                    description: nodeName is the name of the Node.
+                    type: string
+                required:
+                - machineID
+                - nodeName
+                type: object
+              lastScheduledTime:
+                description: lastScheduledTime is when the last Machine was created.
+                format: date-time
+                type: string
+              machineRef:
+                description: machineRef is the Cluster API Machine.
+                properties:
+                  apiVersion:
+                    description: API version of the referent.
+                    type: string
+                  fieldPath:
+                    description: |-
+                      If referring to a piece of an object instead of an entire object, this string
+                      should contain a valid JSON/Go field access statement, such as desiredState.manifest.containers[2].
+                      For example, if the object reference is to a container within a pod, this would take on a value like:
+                      "spec.containers{name}" (where "name" refers to the name of the container that triggered
+                      the event) or if no container name is specified "spec.containers[2]" (container with
+                      index 2 in this pod). This syntax is chosen only to have some well-defined way of
+                      referencing a part of an object.
+                    type: string
+                  kind:
+                    description: |-
+                      Kind of the referent.
+                      More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+                    type: string
+                  name:
+                    description: |-
+                      Name of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    type: string
+                  namespace:
+                    description: |-
+                      Namespace of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/
+                    type: string
+                  resourceVersion:
+                    description: |-
+                      Specific resourceVersion to which this reference is made, if any.
+                      More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#concurrency-control-and-consistency
+                    type: string
+                  uid:
+                    description: |-
+                      UID of the referent.
+                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#uids
+                    type: string
+                type: object
+                x-kubernetes-map-type: atomic
+              message:
+                description: message explains the phase in one or two sentences.
+                type: string
+              nextActivation:
+                description: nextActivation is when the schedule opens next.
+                format: date-time
+                type: string
+              nextCleanup:
+                description: nextCleanup is when the schedule closes next.
+                format: date-time
+                type: string
+              nodeRef:
+                description: |-
+                  nodeRef is the machine's Node in the child cluster. While the child cluster is unreachable, it
+                  is the last known Node.
+                properties:
+                  apiVersion:
+                    default: v1
+                    description: apiVersion is always v1. The earlier version in Rust
+                      cannot read a reference without it.
+                    type: string
+                  kind:
+                    default: Node
+                    description: kind is always Node.
+                    type: string
+                  name:
+                    description: name of the Node.
+                    type: string
+                  uid:
+                    description: uid of the Node. A later Node with the same name
+                      has another one.
+                    type: string
+                required:
+                - name
+                type: object
+              observedGeneration:
+                description: observedGeneration is the generation of the spec that
+                  this status is based on.
+                format: int64
+                type: integer
+              phase:
+                description: phase summarizes the state of the machine; the conditions
+                  have the details.
+                enum:
+                - Pending
+                - Active
+                - ShuttingDown
+                - Inactive
+                - Disabled
+                - Terminated
+                - EmergencyRemove
+                - Error
+                type: string
+              providerID:
+                description: providerID is the Node's identifier at the infrastructure
+                  provider.
+                type: string
+              ready:
+                default: false
+                description: ready is true while phase is Active.
+                type: boolean
+              reclaim:
+                description: |-
+                  reclaim is the record of the last emergency removal that the Node requested, and of the hold
+                  that follows it.
+                properties:
+                  annotationsClearedAt:
+                    description: |-
+                      annotationsClearedAt is a time by which the request was no longer on the Node. It is deprecated
+                      in favour of nodeDeletedAt.
+                    format: date-time
+                    type: string
+                  cordonedAt:
+                    description: cordonedAt is when the Node was cordoned.
+                    format: date-time
+                    type: string
+                  eventRecordedAt:
+                    description: |-
+                      eventRecordedAt is a time by which the event EmergencyReclaim was recorded. It is deprecated in
+                      favour of machineGoneAt.
+                    format: date-time
+                    type: string
+                  id:
+                    description: id identifies this removal. It is the value to give
+                      the release annotation.
+                    type: string
+                  machineDeletedAt:
+                    description: machineDeletedAt is when the API server accepted
+                      the deletion of the Machine.
+                    format: date-time
+                    type: string
+                  machineGoneAt:
+                    description: machineGoneAt is when the Machine no longer existed.
+                      The removal is then complete.
+                    format: date-time
+                    type: string
+                  machineUID:
+                    description: |-
+                      machineUID is the UID of the Machine to delete. A later Machine with the same name is never
+                      deleted.
+                    type: string
+                  nodeDeletedAt:
+                    description: nodeDeletedAt is when the Node was deleted.
+                    format: date-time
+                    type: string
+                  nodeName:
+                    description: nodeName is the name of the Machine's Node.
+                    type: string
+                  nodeUID:
+                    description: nodeUID is the UID of that Node. A later Node with
+                      the same name has another one.
+                    type: string
+                  observedAt:
+                    description: observedAt is when the controller observed the request
+                      or the kill switch.
+                    format: date-time
+                    type: string
+                  podsDeleted:
+                    description: podsDeleted is the number of deleted pods.
+                    format: int32
+                    type: integer
+                  podsDeletedAt:
+                    description: podsDeletedAt is when the API server accepted the
+                      deletion of the last pod.
+                    format: date-time
+                    type: string
+                  podsGoneAt:
+                    description: |-
+                      podsGoneAt is when no pod of the Node was left in the API, or the controller stopped waiting for
+                      that.
+                    format: date-time
+                    type: string
+                  reason:
+                    description: reason is the reason that the Node gave, cut to 256
+                      printable bytes.
+                    type: string
+                  releasedAt:
+                    description: |-
+                      releasedAt is when the machine was released to follow its schedule again. Until then it is held
+                      out.
+                    format: date-time
+                    type: string
+                  requestedAt:
+                    description: |-
+                      requestedAt is when the agent made the request. If the Node gave no valid time, it is when the
+                      controller observed the request.
+                    format: date-time
+                    type: string
+                  returnsAt:
+                    description: |-
+                      returnsAt is when the machine is released automatically, with afterReclaim: Return. It then
+                      joins its cluster when the schedule is open and the host does not refuse. Unset once the machine
+                      is released.
+                    format: date-time
+                    type: string
+                  scheduleDisabledAt:
+                    description: |-
+                      scheduleDisabledAt is when the controller disabled the schedule, with afterReclaim:
+                      DisableSchedule.
+                    format: date-time
+                    type: string
+                  scheduleDisabledGeneration:
+                    description: |-
+                      scheduleDisabledGeneration is metadata.generation after the controller disabled the schedule.
+                      It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
+                    format: int64
+                    type: integer
+                required:
+                - id
+                - observedAt
+                - requestedAt
+                type: object
+              shutdown:
+                description: shutdown is the record of the graceful removal in progress.
+                properties:
+                  cordonedNodeUID:
+                    description: |-
+                      cordonedNodeUID is the UID of the Node that the controller cordoned for this removal. It is
+                      empty if the Node was cordoned before: that cordon is kept when the removal is cancelled.
+                    type: string
+                  drainStartedAt:
+                    description: drainStartedAt is when the drain began; nodeDrainTimeout
+                      is counted from here.
+                    format: date-time
+                    type: string
+                  drainedAt:
+                    description: drainedAt is when the drain ended while the Node
+                      still used volumes.
+                    format: date-time
+                    type: string
+                  machineUID:
+                    description: |-
+                      machineUID is the UID of the Machine that is being removed. The record does not apply to a later
+                      Machine with the same name.
+                    type: string
+                  startedAt:
+                    description: startedAt is when the removal began; gracefulShutdownTimeout
+                      is counted from here.
+                    format: date-time
+                    type: string
+                required:
+                - machineUID
+                - startedAt
+                type: object
+              spotSchedule:
+                description: spotSchedule is the last answer of the object that spec.schedule
+                  refers to.
+                properties:
+                  active:
+                    description: active is the last answer. It is unset until there
+                      is one.
+                    type: boolean
+                  lastTransitionTime:
+                    description: lastTransitionTime is when active last changed.
+                    format: date-time
+                    type: string
+                  message:
+                    description: message explains the reason.
+                    type: string
+                  providerGeneration:
+                    description: providerGeneration is the generation of the object
+                      that the answer is based on.
+                    format: int64
+                    type: integer
+                  reason:
+                    description: reason why there is no answer, or Resolved.
+                    type: string
+                  resolved:
+                    description: resolved is true if the object gave an answer.
+                    type: boolean
+                required:
+                - resolved
                 type: object
               termination:
                 description: termination is the record of the last removal by spec.killSwitch.
