@@ -18,7 +18,10 @@
 //
 // With cron, every minute that the five fields match is covered, from its first to its last second:
 // "* 9-17 * * 1-5" is a window, "0 9-17 * * 1-5" is one minute an hour. When day of month and day of
-// week are both restricted, one of them is enough, as in crontab. Sunday is 0.
+// week are both restricted, one of them is enough; a field that begins with *, such as */2, does not
+// count as restricted, as in crontab. Sunday is 0 or 7. Ranges wrap: 22-6, sat-sun.
+//
+// Before openUntil, everything is covered but the dates of except.
 //
 // When clocks go forward, the hours they skip do not happen; when they go back, the hours they repeat
 // happen twice.

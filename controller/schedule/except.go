@@ -30,8 +30,38 @@ func parseDates(entry string) (dates, bool) {
 	if !isRange {
 		to = from
 	}
-	first, errFirst := time.Parse(time.DateOnly, from)
-	last, errLast := time.Parse(time.DateOnly, to)
+	first, errFirst := parseDate(from)
+	last, errLast := parseDate(to)
 	ok := errFirst == nil && errLast == nil && !last.Before(first)
 	return dates{start: first, end: last.AddDate(0, 0, 1)}, ok
+}
+
+// parseDate also accepts the timestamp that kustomize makes of a date without quotes.
+func parseDate(text string) (time.Time, error) {
+	return time.Parse(time.DateOnly, strings.TrimSuffix(strings.TrimSpace(text), "T00:00:00Z"))
+}
+
+// Excepted returns the entry of except that keeps the schedule closed at t or postpones its next
+// opening, or "".
+func (s Schedule) Excepted(t time.Time) string {
+	except := s.except
+	if len(except) == 0 {
+		return ""
+	}
+	s.except = nil
+	at, opens := s.FirstActive(t)
+	for _, d := range except {
+		if opens && d.contain(wallClock(at, s.zone)) {
+			return d.String()
+		}
+	}
+	return ""
+}
+
+func (d dates) String() string {
+	first, last := d.start.Format(time.DateOnly), d.end.AddDate(0, 0, -1).Format(time.DateOnly)
+	if first == last {
+		return first
+	}
+	return first + "/" + last
 }

@@ -12,37 +12,39 @@ import (
 
 // Parse parses spec.schedule. The API server refuses most of what is refused here, but it cannot check
 // time zones and cron lines. An error is one sentence with the field's path, the fault and an example.
-func Parse(spec v1alpha1.Schedule) (Schedule, error) {
-	zone, err := parseZone(spec.Timezone)
-	if err != nil {
+// A reference is closed until WithAnswer or WithSessions adds what its provider has.
+func Parse(spec v1alpha1.Schedule) (s Schedule, err error) {
+	if s.zone, err = parseZone("spec.schedule.timezone", spec.Timezone); err != nil {
 		return Schedule{}, err
 	}
-	windows, err := parseWindows(spec)
-	if err != nil {
+	if s.windows, err = parseWindows(spec); err != nil {
 		return Schedule{}, err
 	}
-	except, err := parseExcept(spec.Except)
-	if err != nil {
+	if s.except, err = parseExcept(spec.Except); err != nil {
 		return Schedule{}, err
 	}
-	return Schedule{windows: windows, except: except, zone: zone}, nil
+	if spec.OpenUntil != nil {
+		s.openUntil = spec.OpenUntil.Truncate(time.Second) // as the times in the status
+	}
+	return s, nil
 }
 
 // parseZone accepts IANA names only. "Local" and similar names depend on the host, so a schedule could
 // mean something else in the next pod, and the zones below right/ count leap seconds.
-func parseZone(name string) (*time.Location, error) {
+func parseZone(field, name string) (*time.Location, error) {
+	name = strings.TrimSpace(name)
 	zone, err := time.LoadLocation(name)
 	foreign := name == "Local" || name == "localtime" || name == "posixrules" ||
 		strings.HasPrefix(name, "posix/") || strings.HasPrefix(name, "right/")
 	if err != nil || foreign {
-		return nil, fmt.Errorf("spec.schedule.timezone: %q is not an IANA time zone; give its name, for example Europe/Berlin or UTC", name)
+		return nil, fmt.Errorf("%s: %q is not an IANA time zone; give its name, for example Europe/Berlin or UTC", field, name)
 	}
 	return zone, nil
 }
 
 // parseWindows returns one calendar per window. A cron line or a single pair of days and hours is one.
 func parseWindows(spec v1alpha1.Schedule) ([]calendar, error) {
-	if err := checkForm(spec); err != nil {
+	if err := checkForm(spec); err != nil || spec.IsReference() {
 		return nil, err
 	}
 	if spec.Cron != "" {

@@ -118,11 +118,11 @@ func drawHourlyCron(random *rand.Rand) (v1alpha1.Schedule, covers) {
 }
 
 func drawCron(random *rand.Rand) (v1alpha1.Schedule, covers) {
-	minutes, inMinutes := drawList(random, 0, 59, false, strconv.Itoa)
-	hours, inHours := drawList(random, 0, 23, false, strconv.Itoa)
+	minutes, inMinutes := drawList(random, 0, 59, true, strconv.Itoa)
+	hours, inHours := drawList(random, 0, 23, true, strconv.Itoa)
 	dates, inDates := drawList(random, 1, 28, false, strconv.Itoa)
-	months, inMonths := drawList(random, 1, 12, false, strconv.Itoa)
-	weekdays, inWeekdays := drawList(random, 0, 6, false, strconv.Itoa)
+	months, inMonths := drawList(random, 1, 12, true, strconv.Itoa)
+	weekdays, inWeekdays := drawList(random, 0, 6, true, strconv.Itoa)
 	return crontab("", strings.Join([]string{minutes, hours, dates, months, weekdays}, " ")), func(local time.Time) bool {
 		return inMinutes[local.Minute()] && inHours[local.Hour()] && inMonths[local.Month()] &&
 			(inDates[local.Day()] || inWeekdays[local.Weekday()])

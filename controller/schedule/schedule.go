@@ -1,6 +1,9 @@
 package schedule
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // horizon limits every search. The rarest date that recurs is 29 February, up to eight years apart.
 const horizon = 9 * 366 * 24 * time.Hour
@@ -11,11 +14,19 @@ type Schedule struct {
 	windows []calendar
 	except  []dates
 	zone    *time.Location
+	// closes has the time on the wall clock at which the windows end on a holiday or a short day, by
+	// the Unix time of that day's midnight.
+	closes map[int64]time.Time
+	// Before openUntil only except counts. Before closedUntil the windows do not count.
+	openUntil, closedUntil time.Time
 }
+
+// Zone returns the time zone of the schedule.
+func (s Schedule) Zone() *time.Location { return cmp.Or(s.zone, time.UTC) }
 
 // Active reports whether t is covered.
 func (s Schedule) Active(t time.Time) bool {
-	active, _ := s.at(wallClock(t, s.zone))
+	active, _ := s.at(t, wallClock(t, s.zone))
 	return active
 }
 
@@ -65,7 +76,7 @@ func (s Schedule) first(t time.Time, want bool) (time.Time, bool) {
 func (s Schedule) firstBefore(end, t time.Time, want bool) (time.Time, bool) {
 	wall := wallClock(t, s.zone)
 	for t.Before(end) {
-		active, until := s.at(wall)
+		active, until := s.at(t, wall)
 		if active == want {
 			return t, true
 		}
@@ -74,24 +85,47 @@ func (s Schedule) firstBefore(end, t time.Time, want bool) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// at reports whether wall is covered, and until when that answer holds at least.
-func (s Schedule) at(wall time.Time) (active bool, until time.Time) {
+// at reports whether t, which the wall clock shows as wall, is covered, and until when on the wall
+// clock that answer holds at least.
+func (s Schedule) at(t, wall time.Time) (active bool, until time.Time) {
 	for _, excepted := range s.except {
 		if excepted.contain(wall) {
 			return false, excepted.end
 		}
 	}
-	until = endOf(wall, 24*time.Hour)
+	midnight := endOf(wall, 24*time.Hour)
+	closes, short := s.closes[midnight.Add(-24*time.Hour).Unix()]
+	switch {
+	case t.Before(s.openUntil):
+		return true, earlier(midnight, wall.Add(s.openUntil.Sub(t)))
+	case t.Before(s.closedUntil):
+		return false, earlier(midnight, wall.Add(s.closedUntil.Sub(t)))
+	case !short:
+		return s.inWindow(wall, midnight)
+	case wall.Before(closes):
+		return s.inWindow(wall, closes)
+	}
+	return false, midnight
+}
+
+// inWindow is at for the windows alone, up to limit.
+func (s Schedule) inWindow(wall, limit time.Time) (active bool, until time.Time) {
+	until = limit
 	for _, window := range s.windows {
 		covered, end := window.at(wall)
 		if covered {
-			return true, end
+			return true, earlier(end, limit)
 		}
-		if end.Before(until) {
-			until = end
-		}
+		until = earlier(end, until)
 	}
 	return false, until
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
 }
 
 // wallClock returns what a clock in zone shows at t, as a UTC time, in which all days have 24 hours.
