@@ -2,6 +2,8 @@
 // request, and the configuration file that the agent and the shell tool read.
 package reclaim
 
+import "time"
+
 // Keys on a Node of the child cluster.
 const (
 	// AnnotationRequested makes a reclaim request if its value is exactly "true".
@@ -20,9 +22,12 @@ const (
 	LabelAgentEnabled = "enabled"
 	// LabelProjectedBy identifies the controller that has set LabelAgent on a Node or written a
 	// ConfigMap. It is a label of the ConfigMap and an annotation of the Node. Its value stands for
-	// one management cluster and one of its child clusters. The controller does not change objects
-	// with another value, or without one.
+	// one management cluster and one of its child clusters. The controller changes objects with
+	// another value only for a Node of one of its own Machines.
 	LabelProjectedBy = "5spot.finos.org/projected-by"
+	// TaintAgentNotArmed is the key of a NoSchedule taint. The Node of a machine with killIfCommands
+	// has it unless its agent is armed with the current list.
+	TaintAgentNotArmed = "5spot.finos.org/agent-not-armed"
 )
 
 // PodSecurityLabel and PodSecurityLevel are required on Namespace. Otherwise the agent's installer
@@ -62,6 +67,13 @@ const (
 	StateStandby = "standby"
 )
 
+// An armed agent changes AgentState.RenewedAt every RenewInterval. After RenewTimeout without a
+// change, it counts as not armed.
+const (
+	RenewInterval = 50 * time.Second
+	RenewTimeout  = 2 * time.Minute
+)
+
 // AgentState is the state that the agent writes on its Node.
 type AgentState struct {
 	// State is one of the constants above.
@@ -75,4 +87,7 @@ type AgentState struct {
 	// AlreadyRunning has entries that were added while the agent was armed, and that a running
 	// program matches. They count from the next start of such a program. See ShortEntries.
 	AlreadyRunning []string `json:"alreadyRunning,omitempty"`
+	// RenewedAt is the time of an armed agent's last report, RFC 3339 in UTC. Only its change
+	// counts, because the host's clock may be wrong. A state without it does not expire.
+	RenewedAt string `json:"renewedAt,omitempty"`
 }

@@ -36,7 +36,7 @@ func ParseAgentState(text string) (AgentState, error) {
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		return AgentState{}, errors.New("not JSON")
 	}
-	for _, field := range []*string{&s.State, &s.Mode, &s.ConfigHash, &s.Version} {
+	for _, field := range []*string{&s.State, &s.Mode, &s.ConfigHash, &s.Version, &s.RenewedAt} {
 		*field = CleanReason(*field)
 	}
 	s.AlreadyRunning = ShortEntries(s.AlreadyRunning)

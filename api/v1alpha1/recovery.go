@@ -1,0 +1,66 @@
+package v1alpha1
+
+import "strings"
+
+// AgentCheckAnnotation on a ScheduledMachine relaxes the rule that its Node takes pods only while
+// the agent is armed with spec.killIfCommands.
+const AgentCheckAnnotation = "5spot.finos.org/agent-check"
+
+// Results of ScheduledMachine.AgentCheck.
+const (
+	// AgentCheckCurrentList requires an agent that is armed with spec.killIfCommands.
+	AgentCheckCurrentList = "current-list"
+	// AgentCheckOwnList requires an armed agent with any list, for agents that are installed and
+	// configured without the DaemonSet.
+	AgentCheckOwnList = "own-list"
+	// AgentCheckOff requires no agent, for programs that make requests and report no state.
+	AgentCheckOff = "off"
+)
+
+// AgentCheck returns what the Node needs to take pods. An unknown value of AgentCheckAnnotation
+// counts as AgentCheckCurrentList; known is then false.
+func (sm *ScheduledMachine) AgentCheck() (check string, known bool) {
+	value := strings.ToLower(strings.Trim(sm.Annotations[AgentCheckAnnotation], " \t\r\n\"'"))
+	switch {
+	case len(sm.Spec.KillIfCommands) == 0:
+		return AgentCheckOff, true
+	case value == AgentCheckOff || value == AgentCheckOwnList:
+		return value, true
+	}
+	return AgentCheckCurrentList, value == "" || value == AgentCheckCurrentList
+}
+
+// Conditions of a machine that cannot be lent although its schedule is open.
+const (
+	// ConditionAwaitingNode, present while true: the host is up, and its Node cannot take pods yet.
+	// The reason is ReasonNodeNotReady or ReasonAgentNotArmed. If it lasts, the Machine is replaced.
+	ConditionAwaitingNode = "AwaitingNode"
+	// ConditionReplacement, present while true: a Machine was replaced, and no later one has worked
+	// for an hour. The age of the condition determines the pause between two joins.
+	ConditionReplacement = "Replacement"
+	// ConditionAddressInUse, present while true: no Machine is created, because another
+	// ScheduledMachine uses the same host.
+	ConditionAddressInUse = "AddressInUse"
+)
+
+// Reasons of these conditions. The first reason of Replacement is ReasonRemoving.
+const (
+	// ReasonAgentNotArmed: the Node has no agent that is armed with spec.killIfCommands.
+	ReasonAgentNotArmed = "AgentNotArmed"
+	// ReasonBackingOff: the broken Machine is gone, and the next one is not created yet.
+	ReasonBackingOff = "BackingOff"
+	// ReasonRetrying: the pause is over.
+	ReasonRetrying = "Retrying"
+	// ReasonAddressInUse is the reason of the condition AddressInUse.
+	ReasonAddressInUse = "AddressInUse"
+	// ReasonMachineReplaced is the reason of the event at the start of a replacement.
+	ReasonMachineReplaced = "MachineReplaced"
+)
+
+// Further reasons of the condition AgentReady when it is False.
+const (
+	// ReasonSilent: the agent was armed, and has not reported for two minutes.
+	ReasonSilent = "Silent"
+	// ReasonNotTainted: the agent is not armed, and the child cluster rejected the taint for that.
+	ReasonNotTainted = "NotTainted"
+)
