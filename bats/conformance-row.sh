@@ -11,7 +11,7 @@ source "${BASH_SOURCE[0]%/*}/processes.bash"
 readonly PF_KTHREAD=0x200000
 
 idler=$1 tool=$2 directory=$3
-IFS=$'\t' read -r _ _ kind comm argv cgroup pid1_cgroup commands substrings verdict rule <<<"$4"
+IFS=$'\t' read -r _ _ kind comm argv cgroup pid1_cgroup commands substrings verdict rule exe <<<"$4"
 
 overlay() {
   printf '%s' "$2" >"$directory/overlay.${1//\//.}"
@@ -27,13 +27,20 @@ overlay_decoded() {
 make_process() {
   decode "$comm"
   local file=$directory/bin/$DECODED
+  local program=$file
   mkdir -p "$directory/bin"
-  cp "$idler" "$file"
+  if [[ $exe != - ]]; then
+    program=$directory/${exe##*/}
+    program=${program% (deleted)}
+    ln -s "$program" "$file"
+  fi
+  cp "$idler" "$program"
   list "$argv"
   ((${#LIST[@]})) || LIST=(x)
   (exec -a "${LIST[0]}" "$file" "${LIST[@]:1}") &
   pid=$!
   eventually named "$pid" "${file##*/}"
+  [[ $exe != *' (deleted)' ]] || rm "$program"
   [[ $argv != - ]] || overlay "/proc/$pid/cmdline" ''
 }
 
@@ -75,6 +82,14 @@ make_kernel_helper() {
   restat "$parent" 9 "$PF_KTHREAD"
   make_process
   restat "$pid" 4 "$parent"
+}
+
+# make_child_of_pid_2 has to start the first process of the namespace.
+make_child_of_pid_2() {
+  "$idler" &
+  (($! == 2))
+  make_process
+  restat "$pid" 4 2
 }
 
 make_headless() {

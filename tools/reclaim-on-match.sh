@@ -19,7 +19,11 @@ readonly REFUSALS=5
 # Components of the node. Their arguments contain labels and names of pods.
 readonly MACHINERY='^(k0s|kubelet|containerd|containerd-shim|crio|conmon|runc|crun|5spot-reclaim-a|runc:\[.*)$'
 # A script that was started by env has one of these command names.
-readonly INTERPRETER='(sh|ash|bash|dash|fish|ksh|mksh|zsh|gjs|lua|node|perl|php|python|ruby|tclsh|wish)[0-9.]*'
+readonly SHELLS='sh|ash|bash|csh|dash|fish|ksh|mksh|nu|pwsh|tcsh|zsh'
+readonly LANGUAGES='bun|deno|gjs|node|nodejs|qjs|pypy|python|uv|expect|guile|julia|lua|luajit|perl|php|racket|raku|ruby|ruby-mri|tclsh|wish'
+readonly INTERPRETER="($SHELLS|$LANGUAGES)(-?[0-9.].*)?"
+# Options of common interpreters that are followed by a word: python3 -W ignore, bash -euo pipefail.
+readonly TAKES_VALUE='^(-[WXIr]|--(require|import|loader)|-([^-].*)?o)$'
 
 usage() {
   cat <<'HELP'
@@ -235,14 +239,20 @@ belongs_to_node() {
   while IFS= read -r line; do
     strip_ups "${line#*:*:}"
     ((ups >= ${depths[${line%%:*}]:-0})) || return 0
-    [[ $path == /user.slice/* || ! $path =~ $POD_PATH && ! $path =~ $MACHINERY_PATH ]] || return 0
+    [[ ! $path =~ $CONTAINER ]] || path=${path%%"${BASH_REMATCH[0]}"*}/container.scope
+    [[ $path =~ $OWNERS_PATH || ! $path =~ $POD_PATH && ! $path =~ $MACHINERY_PATH ]] || return 0
   done 2>/dev/null <"/proc/$1/cgroup"
   return 1
 }
 
-readonly SLICES='^(/[^/]+\.slice)'
-readonly POD_PATH="^/(kubepods|kata_overhead|k8s\.io|[^/.]+/kubepods)(/|$)|$SLICES*/([^/]*-)?kubepods\.slice(/|$)|$SLICES*(/[^/]+\.service)?/([^/:]*-)?kubepods[^/:]*:[^/:]*:[^/:]*(/|$)"
-readonly MACHINERY_PATH="$SLICES+/(k0sworker|k0scontroller|kubelet|containerd|crio)\.service(/|$)"
+# A kubelet's cgroup root consists of slices and plain directories. Below a session, a unit or a
+# container, the same names are those of the owner's kind cluster.
+readonly GROUP='(/[^/]+\.slice|/[^/.:]+)'
+readonly CONTAINER='/[^/.:]*[0-9a-f]{32}/'
+readonly OWNERS_PATH='^/(user\.slice|machine\.slice|machine|docker|lxc|libpod_parent)/'
+readonly POD_PATH="^(/kata_overhead|/k8s\.io|$GROUP*(/kubepods|/([^/]*-)?kubepods\.slice|(/[^/]+\.service)?/([^/:]*-)?kubepods[^/:]*:[^/:]*:[^/:]*))(/|$)"
+readonly SERVICES='(k0sworker|k0scontroller|kubelet|containerd|crio|5spot-guard)'
+readonly MACHINERY_PATH="^$GROUP+/$SERVICES\.service(/|$)|^$GROUP*/$SERVICES$"
 
 # read_comm sets comm, without the newline that the kernel appends.
 read_comm() {
@@ -269,24 +279,32 @@ matches() {
 }
 
 # first_command reads arguments only if the name is not sufficient, because reading them can block.
+# Node.js 24 and later replace their command name by that of the main thread.
 first_command() {
-  local program='' script=''
-  [[ ! $comm =~ ^$INTERPRETER$ && ${#comm} -lt $COMM_BYTES ]] || read_program "$1"
+  local program='' script='' original=''
+  [[ ! $comm =~ ^$INTERPRETER$ && ${#comm} -lt $COMM_BYTES && $comm != *MainThread ]] || read_program "$1"
+  [[ $comm != *MainThread ]] || original=${program##*/}
   for entry in "${COMMANDS[@]}"; do
-    if [[ $comm == "${entry:0:COMM_BYTES}" ]]; then
-      ((${#entry} > COMM_BYTES)) || return 0
-      [[ ${program##*/} != "$entry" && ${script##*/} != "$entry" ]] || return 0
-    elif [[ $comm =~ ^$INTERPRETER$ && $script == */"$entry" ]]; then
-      return 0
-    fi
+    if runs "$1" "$comm" "$entry" || runs "$1" "${original:0:COMM_BYTES}" "$entry"; then return 0; fi
   done
   return 1
 }
 
+# runs PID COMM NAME reports whether a process with that command name is the program or script NAME.
+runs() {
+  local exe
+  if [[ $2 != "${3:0:COMM_BYTES}" ]]; then
+    [[ $script == */"$3" && $2 =~ ^$INTERPRETER$ ]]
+  elif [[ ${#3} -gt $COMM_BYTES && ${program##*/} != "$3" && ${script##*/} != "$3" ]]; then
+    exe=$(readlink "/proc/$1/exe" 2>/dev/null)
+    [[ ${exe% (deleted)} == */"$3" ]]
+  fi
+}
+
 # read_program sets program to argv[0] without env, and script to the first argument after it that
-# is not an option.
+# is not an option, the value of one, or the "run" of `deno run`.
 read_program() {
-  local args arg
+  local args arg previous=''
   read_args "$1"
   if [[ ${args[0]-} == env || ${args[0]-} == */env ]]; then
     args=("${args[@]:1}")
@@ -294,8 +312,13 @@ read_program() {
   fi
   program=${args[0]-} script=''
   for arg in "${args[@]:1}"; do
-    [[ $arg == -* ]] || { script=$arg && return; }
-    [[ $arg == --* || $arg != *c ]] || return 0 # the next argument is code
+    case $arg in
+      --* | run) ;;
+      -*c) return ;; # the next argument is code
+      -*) ;;
+      *) [[ $arg != */* && $previous =~ $TAKES_VALUE ]] || { script=$arg && return; } ;;
+    esac
+    previous=$arg
   done
 }
 
@@ -392,7 +415,7 @@ pause() {
 wait_for_match() {
   local found regex commands_regex substrings_regex pgrep_hung=''
   pattern "$COMM_BYTES" "${COMMANDS[@]}"
-  commands_regex="$regex|$INTERPRETER"
+  commands_regex="$regex|$INTERPRETER|.*MainThread"
   pattern "$PGREP_BYTES" "${SUBSTRINGS[@]}"
   substrings_regex=$regex
   until sweep; do

@@ -40,6 +40,9 @@ func explainCommand(env Env, o *options) *cobra.Command {
 
 func explain(out io.Writer, p match.Process, v match.Verdict) {
 	fmt.Fprintf(out, "PID %d\n  command:   %q\n  arguments: %q\n", p.PID, p.Comm, p.Argv)
+	if p.Exe != "" {
+		fmt.Fprintf(out, "  program:   %q\n", p.Exe)
+	}
 	fmt.Fprintf(out, "  cgroup:    %q\n", p.Cgroup)
 	fmt.Fprintln(out, conclusion(v))
 }

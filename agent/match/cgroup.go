@@ -1,6 +1,9 @@
 package match
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Vantage is the cgroup namespace from which paths are read. In a private one, the kernel writes
 // other cgroups' paths relative to the namespace's root: "/../../podB/ctr" begins two levels up.
@@ -28,18 +31,18 @@ func NewVantage(pid1 []string) Vantage {
 // hierarchies only.
 func (v Vantage) pod(lines []string) bool {
 	for _, line := range lines {
-		if path, besideUs := v.absolute(line); besideUs || podPath(path) {
+		if path, sibling := v.absolute(line); sibling || podPath(path) {
 			return true
 		}
 	}
 	return false
 }
 
-// absolute returns the components of a line's path from the host's root. besideUs is true when the
+// absolute returns the components of a line's path from the host's root. sibling is true when the
 // path goes up fewer levels than there are to that root: the process is then below the reader's own
 // top-level cgroup. Only a reader in a pod sees such paths, because the agent's unit has no private
 // cgroup namespace. So the process is in a pod, too.
-func (v Vantage) absolute(line string) (path []string, besideUs bool) {
+func (v Vantage) absolute(line string) (path []string, sibling bool) {
 	hierarchy, path, ok := parseCgroup(line)
 	if !ok {
 		return nil, false
@@ -67,24 +70,14 @@ func levelsUp(path []string) int {
 }
 
 // podPath reports whether a cgroup belongs to a pod of the cluster, by the places where the kubelet
-// and the runtimes create them. Everything below user.slice, a scope or a container belongs to the
-// owner: a kind cluster has the same names there.
+// and the runtimes create them.
 func podPath(path []string) bool {
-	if len(path) == 0 || path[0] == "user.slice" {
-		return false
-	}
-	switch path[0] {
-	case "kubepods", "kata_overhead", "k8s.io":
+	if len(path) > 0 && (path[0] == "kata_overhead" || path[0] == "k8s.io") {
 		return true
 	}
-	if len(path) > 1 && path[1] == "kubepods" && !strings.Contains(path[0], ".") { // the kubelet's cgroupRoot with the cgroupfs driver
+	groups, rest := cutGroups(path)
+	if slices.ContainsFunc(groups, kubepods) {
 		return true
-	}
-	slices, rest := cutSlices(path)
-	for _, slice := range slices { // with the systemd driver, cgroupRoot /k0s makes k0s.slice/k0s-kubepods.slice
-		if slice == "kubepods.slice" || strings.HasSuffix(slice, "-kubepods.slice") {
-			return true
-		}
 	}
 	if len(rest) > 1 && strings.HasSuffix(rest[0], ".service") {
 		rest = rest[1:]
@@ -92,23 +85,49 @@ func podPath(path []string) bool {
 	return len(rest) > 0 && mismatched(rest[0])
 }
 
-// cutSlices splits a path after its leading slices.
-func cutSlices(path []string) (slices, rest []string) {
+// kubepods reports whether a name is that of the kubelet's cgroup for all pods. With the systemd
+// driver, the cgroup root /k0s makes k0s.slice/k0s-kubepods.slice.
+func kubepods(name string) bool {
+	return name == "kubepods" || strings.HasSuffix("-"+name, "-kubepods.slice")
+}
+
+// cutGroups splits a path after the components that can be part of a kubelet's cgroup root: slices
+// and plain directories. It stops at sessions, units and containers, because the owner's kind
+// cluster has the same names as the node below those.
+func cutGroups(path []string) (groups, rest []string) {
+	if len(path) > 0 {
+		switch path[0] {
+		case "user.slice", "machine.slice", "machine", "docker", "lxc", "libpod_parent":
+			return nil, path
+		}
+	}
 	n := 0
-	for n < len(path) && strings.HasSuffix(path[n], ".slice") {
+	for n < len(path) && (strings.HasSuffix(path[n], ".slice") || plainDirectory(path[n])) {
 		n++
 	}
 	return path[:n], path[n:]
 }
 
-// service returns the system service that a path is in, or an empty string for a session or a
-// container.
+// idDigits is the number of hexadecimal digits from which the end of a name is a container's id.
+const idDigits = 32
+
+func plainDirectory(name string) bool {
+	return !strings.ContainsAny(name, ".:") && len(name)-len(strings.TrimRight(name, "0123456789abcdef")) < idDigits
+}
+
+// service returns the system service that a path is in, without ".service", or an empty string for
+// a session or a container. A plain directory counts, too: kubeletCgroups can be /k0s/kubelet.
 func service(path []string) string {
-	_, rest := cutSlices(path)
-	if len(rest) == 0 || len(rest) == len(path) || path[0] == "user.slice" || !strings.HasSuffix(rest[0], ".service") {
+	groups, rest := cutGroups(path)
+	switch {
+	case len(groups) == 0:
 		return ""
+	case len(rest) == 0:
+		return groups[len(groups)-1]
+	case strings.HasSuffix(rest[0], ".service"):
+		return strings.TrimSuffix(rest[0], ".service")
 	}
-	return rest[0]
+	return ""
 }
 
 // mismatched reports whether a cgroup has the name that results when the kubelet uses the systemd

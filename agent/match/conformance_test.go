@@ -85,6 +85,7 @@ func (r conformanceRow) process(t *testing.T) Process {
 	return Process{
 		Comm:         r.text(t, "comm"),
 		Argv:         SplitArgv([]byte(r.text(t, "argv"))),
+		Exe:          r.text(t, "exe"),
 		Cgroup:       strings.Split(r.text(t, "cgroup"), "\n"),
 		Vantage:      NewVantage(strings.Split(r.text(t, "pid1_cgroup"), "\n")),
 		Ended:        kind == "zombie",

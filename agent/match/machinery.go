@@ -19,7 +19,7 @@ func (v Vantage) machinery(comm string, lines []string) bool {
 
 func machineryService(unit string) bool {
 	switch unit {
-	case "k0sworker.service", "k0scontroller.service", "kubelet.service", "containerd.service", "crio.service":
+	case "k0sworker", "k0scontroller", "kubelet", "containerd", "crio", "5spot-guard":
 		return true
 	}
 	return false

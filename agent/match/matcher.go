@@ -34,7 +34,7 @@ func New(c reclaim.Config) *Matcher {
 	var scripts, substrings [][]byte
 	for _, entry := range c.MatchCommands {
 		if entry != "" {
-			m.comms[entry[:min(len(entry), commBytes)]] = true
+			m.comms[cutComm(entry)] = true
 			scripts = append(scripts, []byte("/"+entry+"\x00"))
 		}
 	}
@@ -51,7 +51,7 @@ func New(c reclaim.Config) *Matcher {
 func (m *Matcher) Config() reclaim.Config { return m.config }
 
 // MayMatchComm reports whether a process with this command name has to be judged.
-func (m *Matcher) MayMatchComm(comm []byte) bool { return m.comms[string(comm)] }
+func (m *Matcher) MayMatchComm(comm []byte) bool { return m.comms[string(comm)] || renamed(comm) }
 
 // ReadsArgs reports whether a process with this command name may match by its arguments. Reading
 // them is half of the cost of checking a process.

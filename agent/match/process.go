@@ -15,6 +15,8 @@ type Process struct {
 	// Comm is the command name, cut to 15 bytes by the kernel.
 	Comm string
 	Argv []string
+	// Exe is the path of the executable. It is empty without the right to trace the process.
+	Exe string
 	// Cgroup holds the lines of /proc/PID/cgroup, as seen from Vantage.
 	Cgroup  []string
 	Vantage Vantage
@@ -29,54 +31,32 @@ type Process struct {
 	Self bool
 }
 
-// runs reports whether the process is the program or script called name. The kernel keeps 15 bytes
-// of a command name, so a longer one is compared with the arguments. A script that begins with
-// `#!/usr/bin/env python3` has the command name python3, and is found by its path in the arguments.
+// runs reports whether the process is the program or script called name.
 func (p Process) runs(name string) bool {
-	argv := withoutEnv(p.Argv)
-	if p.Comm == name[:min(len(name), commBytes)] {
-		return len(name) <= commBytes || len(argv) > 0 && base(argv[0]) == name || base(script(argv)) == name
-	}
-	path := script(argv)
-	return interpreter([]byte(p.Comm)) && strings.Contains(path, "/") && base(path) == name
-}
-
-// withoutEnv removes env with its options and variables from a command line such as `/usr/bin/env
-// -i A=b bash /opt/tool`.
-func withoutEnv(argv []string) []string {
-	if len(argv) == 0 || base(argv[0]) != "env" {
-		return argv
-	}
-	argv = argv[1:]
-	for len(argv) > 0 && (strings.HasPrefix(argv[0], "-") || strings.Contains(argv[0], "=")) {
-		argv = argv[1:]
-	}
-	return argv
-}
-
-// script returns the file that an interpreter runs: its first argument that is not an option. After
-// -c or -lc there is none.
-func script(argv []string) string {
-	for _, arg := range argv[min(1, len(argv)):] {
-		switch {
-		case !strings.HasPrefix(arg, "-"):
-			return arg
-		case strings.HasSuffix(arg, "c") && !strings.HasPrefix(arg, "--"):
-			return ""
-		}
-	}
-	return ""
-}
-
-// interpreter reports whether programs of that name run scripts. Version suffixes, as in
-// python3.13, are ignored.
-func interpreter(comm []byte) bool {
-	switch string(bytes.TrimRight(comm, "0123456789.")) {
-	case "sh", "ash", "bash", "dash", "fish", "ksh", "mksh", "zsh", "gjs", "lua", "node", "perl", "php", "python", "ruby", "tclsh", "wish":
+	if renamed([]byte(p.Comm)) && len(p.Argv) > 0 && p.runsAs(cutComm(base(p.Argv[0])), name) {
 		return true
 	}
-	return false
+	return p.runsAs(p.Comm, name)
 }
+
+// runsAs is runs for one command name. The kernel keeps 15 bytes of it, so a longer name is compared
+// with the arguments and the executable. A script that begins with `#!/usr/bin/env python3` has the
+// command name python3, and is found by its path in the arguments.
+func (p Process) runsAs(comm, name string) bool {
+	argv := withoutEnv(p.Argv)
+	if comm == cutComm(name) {
+		return len(name) <= commBytes || len(argv) > 0 && base(argv[0]) == name || base(script(argv)) == name ||
+			base(strings.TrimSuffix(p.Exe, " (deleted)")) == name
+	}
+	path := script(argv)
+	return interpreter([]byte(comm)) && strings.Contains(path, "/") && base(path) == name
+}
+
+// renamed reports whether a command name is that of a main thread instead of a program, as with
+// Node.js 24 and later.
+func renamed(comm []byte) bool { return bytes.HasSuffix(comm, []byte("MainThread")) }
+
+func cutComm(name string) string { return name[:min(len(name), commBytes)] }
 
 func base(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 

@@ -72,9 +72,20 @@ func (fs *FS) describe(pid int) (match.Process, error) {
 		return match.Process{}, err
 	}
 	return match.Process{
-		PID: pid, StartTime: s.startTime, Comm: string(comm(name)), Cgroup: lines(cgroup), Vantage: fs.vantage,
+		PID: pid, StartTime: s.startTime, Comm: string(comm(name)), Exe: fs.executable(pid), Cgroup: lines(cgroup), Vantage: fs.vantage,
 		Ended: s.ended(), Forked: s.forked, KernelThread: s.kernelThread, KernelHelper: fs.startedByKernel(s), Self: pid == fs.self,
 	}, nil
+}
+
+// executable returns the path of a process's program, or an empty string. Reading it needs
+// CAP_SYS_PTRACE for the processes of other users, which the agent's unit does not grant.
+func (fs *FS) executable(pid int) string {
+	var buf [unix.PathMax]byte
+	n, err := unix.Readlinkat(fs.dir, fmt.Sprintf("%d/exe", pid), buf[:])
+	if err != nil {
+		return ""
+	}
+	return string(buf[:n])
 }
 
 func (fs *FS) stat(pid int) (stat, error) {
