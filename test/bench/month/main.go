@@ -18,7 +18,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/test/bench/month/simulation"
+	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 // garbage is GOGC: a month makes gigabytes of short-lived copies and keeps little.
@@ -39,7 +39,7 @@ func main() {
 	ctrl.SetLogger(logr.Discard())
 	asked := variant{
 		seed: *seed, seeds: *seeds, machines: *machines, faults: *faults,
-		options: simulation.Options{AfterReclaim: v1alpha1.AfterReclaim(*after), Trace: *trace},
+		options: options{AfterReclaim: v1alpha1.AfterReclaim(*after), Options: sim.Options{Trace: *trace}},
 	}
 	bubble(func(t *testing.T) {
 		if *out != "" {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/test/bench/month/simulation"
+	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 //go:embed assumptions.md
@@ -21,9 +21,9 @@ var assumptions string
 func writePage(t *testing.T, out string) {
 	habits := []*variant{
 		{name: "as installed"},
-		{name: "`returnAfter: 4h`", options: simulation.Options{ReturnAfter: "4h"}},
-		{name: "`afterReclaim: DisableSchedule`", options: simulation.Options{AfterReclaim: v1alpha1.DisableSchedule}},
-		{name: "the same, and an administrator enables every schedule on Monday mornings", options: simulation.Options{
+		{name: "`returnAfter: 4h`", options: options{ReturnAfter: "4h"}},
+		{name: "`afterReclaim: DisableSchedule`", options: options{AfterReclaim: v1alpha1.DisableSchedule}},
+		{name: "the same, and an administrator enables every schedule on Monday mornings", options: options{
 			AfterReclaim: v1alpha1.DisableSchedule, Administrator: 7 * 24 * time.Hour,
 		}},
 	}
@@ -74,7 +74,7 @@ func invariants(v *variant) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## Invariants\n%d seeds with %d workstations and faults, %.0f reclaims in all.\n\n| what must always hold | violated |\n|---|---|\n",
 		v.seeds, v.machines, float64(v.total().reclaims))
-	for _, rule := range simulation.Rules() {
+	for _, rule := range sim.Rules() {
 		count := "never"
 		if n := v.total().violations[rule]; n > 0 {
 			count = fmt.Sprintf("%d times", n)

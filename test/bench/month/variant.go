@@ -4,13 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/test/bench/month/simulation"
+	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 // days are four weeks.
@@ -22,43 +20,28 @@ type variant struct {
 	seed            uint64
 	seeds, machines int
 	faults          bool
-	options         simulation.Options
+	options         options
 
-	reports []*simulation.Report
+	reports []*report
 }
 
 // run simulates all seeds, as many at a time as there are processors. An invariant that is violated
 // and not known to be fails the test.
 func (v *variant) run(t *testing.T) {
-	v.reports = make([]*simulation.Report, v.seeds)
+	v.reports = make([]*report, v.seeds)
 	t.Run(v.name, func(t *testing.T) {
 		for i := range v.reports {
 			o := v.options
-			o.Seed, o.Machines, o.Days, o.Habits = v.seed+uint64(i), v.machines, days, simulation.DefaultHabits()
+			o.Seed, o.machines, o.days = v.seed+uint64(i), v.machines, days
 			if v.faults {
-				o.Faults = simulation.DefaultFaults()
+				o.Faults = sim.DefaultFaults()
 			}
 			t.Run(fmt.Sprintf("seed %d", o.Seed), func(t *testing.T) {
 				t.Parallel()
-				synctest.Test(t, func(t *testing.T) { v.reports[i] = simulate(t, o) })
+				v.reports[i] = simulate(t, o)
 			})
 		}
 	})
-}
-
-func simulate(t *testing.T, o simulation.Options) *simulation.Report {
-	report, err := simulation.Run(o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	reported := map[simulation.Rule]bool{}
-	for _, violation := range report.Violations {
-		if !reported[violation.Rule] {
-			reported[violation.Rule] = true
-			t.Errorf("seed %d, %s: %s\n%s", o.Seed, violation.Machine, violation.Rule, strings.Join(violation.Story, "\n"))
-		}
-	}
-	return report
 }
 
 // total are the figures of all seeds together.
@@ -68,11 +51,11 @@ type total struct {
 	joins, reclaims         int
 	out                     map[string]int
 	unused                  map[v1alpha1.Phase]time.Duration
-	violations              map[simulation.Rule]int
+	violations              map[sim.Rule]int
 }
 
 func (v *variant) total() total {
-	sum := total{out: map[string]int{}, unused: map[v1alpha1.Phase]time.Duration{}, violations: map[simulation.Rule]int{}}
+	sum := total{out: map[string]int{}, unused: map[v1alpha1.Phase]time.Duration{}, violations: map[sim.Rule]int{}}
 	for _, r := range v.reports {
 		if r == nil {
 			continue // this seed failed
@@ -106,11 +89,6 @@ func (s total) minutes(seeds int) float64 { return s.harm.Minutes() / float64(ma
 func (s total) perMachine(count int) float64 { return float64(count) / float64(max(s.machines, 1)) }
 
 func (v *variant) print() {
-	for _, r := range v.reports {
-		if r != nil && len(r.Story) > 0 {
-			fmt.Printf("%s, seed %d\n%s\n\n", v.options.Trace, r.Seed, strings.Join(r.Story, "\n"))
-		}
-	}
 	sum := v.total()
 	fmt.Printf("harvest %.1f %% of %.0f idle hours, harm %.0f minutes a month, joins %.1f and reclaims %.1f per machine\n",
 		sum.harvest(), sum.idle.Hours(), sum.minutes(v.seeds), sum.perMachine(sum.joins), sum.perMachine(sum.reclaims))

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+// attentive is how long before something is due no poll is skipped.
+const attentive = 10 * time.Minute
+
+// options are what a month depends on.
+type options struct {
+	sim.Options
+	machines, days int
+	// AfterReclaim and ReturnAfter are those of every ScheduledMachine; empty is the default.
+	AfterReclaim v1alpha1.AfterReclaim
+	ReturnAfter  string
+	// Administrator is how often every schedule is enabled again, from Monday at nine on. 0 is
+	// never.
+	Administrator time.Duration
+}
+
+// month is one run.
+type month struct {
+	options
+	w      *sim.World
+	hosts  []*sim.Host
+	owners map[*sim.Host]*owner
+	report report
+}
+
+// simulate runs a month. A rule that is violated fails the test.
+func simulate(t *testing.T, o options) *report {
+	m := &month{options: o, owners: map[*sim.Host]*owner{}, report: report{Out: map[string]int{}, Unused: map[v1alpha1.Phase]time.Duration{}}}
+	o.Start, o.Observer = sim.Monday().Truncate(24*time.Hour), m
+	sim.Run(t, o.Options, func(_ *testing.T, w *sim.World) {
+		m.w = w
+		m.populate()
+		m.turn()
+		if o.Administrator > 0 {
+			w.At(o.Start.Add(9*time.Hour), m.enableAll)
+		}
+		w.Pass(time.Duration(o.days) * 24 * time.Hour)
+		m.close()
+		if o.Trace != "" {
+			fmt.Printf("seed %d\n%s\n\n", o.Seed, w.Story(o.Trace))
+		}
+	})
+	return new(m.report)
+}
+
+func (m *month) populate() {
+	for i := range m.machines {
+		h := m.w.Add(fmt.Sprintf("ws-%02d", i+1), func(sm *v1alpha1.ScheduledMachine) {
+			sm.Spec.Schedule, sm.Spec.ReturnAfter = schedule(), m.ReturnAfter
+			sm.Spec.AfterReclaim = cmp.Or(m.AfterReclaim, sm.Spec.AfterReclaim)
+		})
+		h.PowerOff()
+		m.hosts = append(m.hosts, h)
+		m.owners[h] = &owner{m: m, h: h, dice: rand.New(rand.NewPCG(m.Seed, uint64(i))), booked: time.Now()}
+		m.owners[h].plan()
+	}
+}
+
+// enableAll is what an administrator does who wants the machines back.
+func (m *month) enableAll() {
+	m.w.At(time.Now().Add(m.Administrator), m.enableAll)
+	for _, h := range m.hosts {
+		h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(true) })
+	}
+}
+
+// turn books the accounts at every edge of the schedule, and has no poll skipped shortly before.
+func (m *month) turn() {
+	for _, h := range m.hosts {
+		m.Changing(h)
+		h.Resume()
+	}
+	day := time.Now().Truncate(24 * time.Hour)
+	for _, edge := range []time.Duration{
+		nightEnds*time.Hour - attentive, nightEnds * time.Hour, nightEnds*time.Hour + grace,
+		nightBegins*time.Hour - attentive, nightBegins * time.Hour, (24+nightEnds)*time.Hour - attentive,
+	} {
+		if next := day.Add(edge); next.After(time.Now()) {
+			m.w.At(next, m.turn)
+			return
+		}
+	}
+}
+
+// Still reports whether the controller waits for nothing but the schedule, the end of a hold, or a
+// host that is off.
+func (m *month) Still(h *sim.Host) bool {
+	hold := h.SM().Status.Reclaim
+	if open(time.Now().Add(attentive)) != open(time.Now()) || hold.Holds() && hold.ReturnsAt != nil && time.Until(hold.ReturnsAt.Time) < time.Hour+attentive {
+		return false
+	}
+	switch remote := h.RemoteMachine(); {
+	case !h.On():
+		return true
+	case h.Phase() == v1alpha1.PhasePending:
+		// The host refuses until the program is closed. The controller has to have seen that once.
+		return h.Runs(sim.Program) && remote != nil && remote.GetAnnotations()[v1alpha1.JoinAttemptAnnotation] != ""
+	}
+	return slices.Contains([]v1alpha1.Phase{v1alpha1.PhaseActive, v1alpha1.PhaseInactive, v1alpha1.PhaseDisabled}, h.Phase())
+}

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+func TestMonth_KeepsInvariants(t *testing.T) {
+	t.Parallel()
+	o := options{Options: sim.Options{Seed: 1, Faults: sim.DefaultFaults()}, machines: 10, days: days}
+	if testing.Short() {
+		o.days = 7
+	}
+	r := simulate(t, o)
+	require.Positive(t, r.Reclaims)
+	require.Greater(t, r.Lent, r.Idle*9/10)
+}
+
+func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
+	t.Parallel()
+	o := options{Options: sim.Options{Seed: 1, Faults: sim.DefaultFaults()}, machines: 3, days: 3}
+	first := simulate(t, o)
+	require.Equal(t, first.Digest, simulate(t, o).Digest)
+	o.Seed = 2
+	require.NotEqual(t, first.Digest, simulate(t, o).Digest)
+}

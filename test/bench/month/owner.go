@@ -1,0 +1,98 @@
+package main
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+// How owners use their workstations. The shares are from 0 to 1.
+const (
+	// shutDown and sleep are the shares of evenings on which the owner switches the host off, or lets
+	// it sleep. Otherwise it stays on.
+	shutDown, sleep = 0.45, 0.2
+	// workLate is the share of weekdays on which the owner stays until the night.
+	workLate = 0.1
+	// weekendVisit is the share of weekends on which the owner comes for two hours.
+	weekendVisit = 0.25
+	// leaveOpen is the share of evenings on which the program stays open on a host that is not
+	// switched off.
+	leaveOpen = 0.05
+)
+
+// owner is a person. Their days depend on the seed alone, not on what the controller does.
+type owner struct {
+	m       *month
+	h       *sim.Host
+	dice    *rand.Rand
+	present bool
+	// opened is when the program was started last, booked when the account was updated last.
+	opened, booked time.Time
+}
+
+func (o *owner) happens(share float64) bool { return o.dice.Float64() < share }
+
+func (o *owner) between(earliest, latest time.Duration) time.Duration {
+	return earliest + time.Duration(o.dice.Float64()*float64(latest-earliest))
+}
+
+// plan plans every day of the month.
+func (o *owner) plan() {
+	for day := range o.m.days {
+		midnight := time.Now().Add(time.Duration(day) * 24 * time.Hour)
+		switch midnight.Weekday() {
+		case time.Saturday:
+			comes := midnight.Add(o.between(9*time.Hour, 20*time.Hour))
+			if o.happens(0.5) {
+				comes = comes.Add(24 * time.Hour) // on Sunday
+			}
+			if o.happens(weekendVisit) {
+				o.visit(comes, comes.Add(2*time.Hour))
+			}
+		case time.Sunday:
+		default:
+			leaves := o.between(17*time.Hour, 20*time.Hour)
+			if o.happens(workLate) {
+				leaves = o.between(21*time.Hour, 23*time.Hour)
+			}
+			o.visit(midnight.Add(o.between(8*time.Hour, 10*time.Hour)), midnight.Add(leaves))
+		}
+	}
+}
+
+// visit is the time from when the owner comes until they leave.
+func (o *owner) visit(comes, leaves time.Time) {
+	opens, closes := comes.Add(o.between(time.Minute, 15*time.Minute)), leaves.Add(-o.between(time.Minute, 15*time.Minute))
+	w, evening := o.m.w, o.dice.Float64()
+	w.At(comes, func() {
+		o.h.PowerOn()
+		o.attend(true)
+	})
+	w.At(opens, o.startProgram)
+	if !o.happens(leaveOpen) {
+		w.At(closes, func() { o.h.Close(sim.Program) })
+	}
+	w.At(leaves, func() {
+		o.attend(false)
+		switch {
+		case evening < shutDown:
+			o.h.PowerOff()
+		case evening < shutDown+sleep:
+			o.h.Sleep()
+		}
+	})
+}
+
+func (o *owner) attend(present bool) {
+	o.m.Changing(o.h)
+	o.present = present
+	o.h.Note("owner: present=%t", present)
+}
+
+func (o *owner) startProgram() {
+	if !o.h.Runs(sim.Program) {
+		o.h.Start(sim.Program)
+		o.opened = time.Now()
+	}
+}

@@ -1,0 +1,70 @@
+package main
+
+import (
+	"time"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+// promised is how soon after the start of a listed program no pod may run any more.
+const promised = 5 * time.Second
+
+// report is what a month was worth.
+type report struct {
+	// Idle is the time in which machines could have been lent, Lent the part in which they were;
+	// Harm is the time in which pods ran beside an owner's program, or outside the schedule.
+	Idle, Lent, Harm time.Duration
+	// Unused is the idle time in which machines were not lent, by phase.
+	Unused          map[v1alpha1.Phase]time.Duration
+	Machines        int
+	Joins, Reclaims int
+	// Out counts the machines that do not come back without an administrator, by cause.
+	Out        map[string]int
+	Violations []sim.Violation
+	// Digest is the same for runs that are the same.
+	Digest uint64
+}
+
+// Changing books the time since the host's last change. All that it reads was constant since then.
+func (m *month) Changing(h *sim.Host) {
+	o, r := m.owners[h], &m.report
+	if o == nil {
+		return
+	}
+	from, passed := o.booked, time.Since(o.booked)
+	o.booked = time.Now()
+	if passed == 0 || !h.On() {
+		return
+	}
+	if open(from) && !o.present && !h.Runs(sim.Program) {
+		r.Idle += passed
+		if h.Armed() && h.Schedulable() {
+			r.Lent += passed
+		} else {
+			r.Unused[h.Phase()] += passed
+		}
+	}
+	switch {
+	case h.Containers() == 0:
+	case m.ClosedFor(from) >= grace:
+		r.Harm += passed
+	case h.Runs(sim.Program):
+		r.Harm += max(0, min(passed, time.Since(o.opened)-promised))
+	}
+}
+
+// close ends the accounts.
+func (m *month) close() {
+	r := &m.report
+	r.Machines, r.Violations, r.Digest = len(m.hosts), m.w.Violations(), m.w.Digest()
+	for _, h := range m.hosts {
+		m.Changing(h)
+		r.Joins += h.Joins()
+		r.Reclaims += h.Reclaims()
+		if !h.SM().Spec.IsEnabled() {
+			r.Out["schedule disabled by a reclaim"]++
+		}
+	}
+	clear(m.owners)
+}

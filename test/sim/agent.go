@@ -1,0 +1,108 @@
+package sim
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+)
+
+// agent is the node agent with its installer.
+type agent struct {
+	h *Host
+	// installed stays true when the installer's pod is killed before it can uninstall.
+	installed bool
+	// armed is true while the start of a program of entries makes a request.
+	armed   bool
+	entries []string
+	// text is the reclaim.toml in force.
+	text string
+	// spared are entries that were added while their program ran. They count from its next start.
+	spared []string
+	// matched is the entry of a request that is not stored yet.
+	matched  string
+	updating bool
+}
+
+// wake has the agent check its Node, its configuration and the processes.
+func (a *agent) wake() {
+	h := a.h
+	if !a.wanted() {
+		a.armed, a.text, a.matched, a.spared = false, "", "", nil
+		return
+	}
+	a.spared = slices.DeleteFunc(a.spared, func(entry string) bool { return !h.Runs(entry) })
+	for _, entry := range a.entries {
+		if a.armed && a.matched == "" && h.Runs(entry) && !slices.Contains(a.spared, entry) {
+			a.matched = entry
+			h.during(10*time.Millisecond, a.request)
+		}
+	}
+	if !a.updating && a.text != h.AgentConfig().Data[reclaim.ConfigKey] {
+		a.install()
+	}
+}
+
+// wanted reports whether the agent can run, and the Node has the label and the configuration.
+func (a *agent) wanted() bool {
+	h := a.h
+	return h.On() && !h.has(AgentDead) && h.k0s != nil && h.k0s.running && h.node != nil &&
+		h.node.Labels[reclaim.LabelAgent] == reclaim.LabelAgentEnabled && h.AgentConfig() != nil
+}
+
+func (a *agent) install() {
+	h := a.h
+	a.updating = true
+	shortest, longest := 15*time.Second, 25*time.Second
+	if a.installed {
+		shortest, longest = 3*time.Second, 6*time.Second
+	}
+	h.w.loop.After(h.w.between(shortest, longest, h.Name, "agent"), func() {
+		a.updating = false
+		if a.wanted() && h.k0s.connected() && !h.has(NoAgentImage) {
+			h.update(a.arm)
+		}
+	})
+}
+
+func (a *agent) arm() {
+	a.text = a.h.AgentConfig().Data[reclaim.ConfigKey]
+	config, err := reclaim.Parse(reclaim.ConfigPath, []byte(a.text))
+	if err != nil || config.Inert() {
+		return
+	}
+	entries := slices.Concat(config.MatchCommands, config.MatchArgvSubstrings)
+	for _, entry := range entries {
+		if a.armed && a.h.Runs(entry) && !slices.Contains(a.entries, entry) {
+			a.spared = append(a.spared, entry)
+		}
+	}
+	a.installed, a.armed, a.entries = true, true, entries
+	a.h.Note("agent: armed")
+	state, _ := json.Marshal(reclaim.AgentState{State: reclaim.StateArmed, ConfigHash: config.Hash(), AlreadyRunning: a.spared}) // strings alone
+	a.annotate(map[string]string{reclaim.AnnotationAgentState: string(state)})
+	a.wake()
+}
+
+// request requests the Node's removal until that is stored.
+func (a *agent) request() {
+	switch h := a.h; {
+	case a.matched == "" || requests(h.node):
+		a.matched = ""
+	case !h.online() || h.w.faults.childAway:
+		h.during(time.Second, a.request)
+	default:
+		h.Note("agent: requests the Node's removal")
+		a.annotate(reclaim.Request{Reason: reclaim.ProcessMatch(a.matched), At: time.Now()}.Annotations())
+		a.matched = ""
+		h.requested()
+	}
+}
+
+func (a *agent) annotate(annotations map[string]string) {
+	a.h.w.editNode(a.h.nodeName, func(node *corev1.Node) { node.Annotations = labels.Merge(node.Annotations, annotations) })
+}

@@ -1,0 +1,144 @@
+package apiserver
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
+
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+)
+
+// Reader serves Tables as an informer cache does: without a call, and as old as the Tables are.
+type Reader struct {
+	Tables Tables
+	Scheme *runtime.Scheme
+}
+
+// Get implements client.Reader.
+func (r Reader) Get(_ context.Context, key types.NamespacedName, into client.Object, _ ...client.GetOption) error {
+	kind, err := kindOf(into, r.Scheme)
+	if err != nil {
+		return err
+	}
+	found := r.Tables.Get(kind, key)
+	if found == nil {
+		return notFound(kind, key.Name)
+	}
+	return copyInto(into, found)
+}
+
+// List implements client.Reader.
+func (r Reader) List(_ context.Context, into client.ObjectList, opts ...client.ListOption) error {
+	kind, err := kindOf(into, r.Scheme)
+	if err != nil {
+		return err
+	}
+	return fill(into, r.Tables.All(kind), opts...)
+}
+
+// fill puts those of the objects into a list that the options select.
+func fill(into client.ObjectList, all []client.Object, opts ...client.ListOption) error {
+	options := &client.ListOptions{}
+	options.ApplyOptions(opts)
+	shared := options.UnsafeDisableDeepCopy != nil && *options.UnsafeDisableDeepCopy
+	item := reflect.ValueOf(into).Elem().FieldByName("Items").Type().Elem()
+	var selected []runtime.Object
+	for _, object := range all {
+		switch {
+		case !selects(options, object):
+		case shared && reflect.TypeOf(object).Elem() == item:
+			selected = append(selected, object)
+		default:
+			copied := reflect.New(item).Interface().(client.Object)
+			copied.GetObjectKind().SetGroupVersionKind(itemKind(into))
+			if err := copyInto(copied, object); err != nil {
+				return err
+			}
+			selected = append(selected, copied)
+		}
+	}
+	return meta.SetList(into, selected)
+}
+
+func selects(options *client.ListOptions, object client.Object) bool {
+	return (options.Namespace == "" || options.Namespace == object.GetNamespace()) &&
+		(options.LabelSelector == nil || options.LabelSelector.Matches(labels.Set(object.GetLabels()))) &&
+		(options.FieldSelector == nil || matches(options.FieldSelector, object))
+}
+
+// fieldsOf returns the fields by which the API server selects.
+func fieldsOf(object client.Object) fields.Set {
+	set := fields.Set{"metadata.name": object.GetName(), "metadata.namespace": object.GetNamespace()}
+	if pod, ok := object.(*corev1.Pod); ok {
+		set["spec.nodeName"], set["status.phase"] = pod.Spec.NodeName, string(pod.Status.Phase)
+	}
+	return set
+}
+
+// matches reports whether an object has the fields, or the values in the controller's indexes.
+func matches(selector fields.Selector, object client.Object) bool {
+	for _, index := range childcluster.Indexes() {
+		if value, ok := selector.RequiresExactMatch(index.Field); ok && reflect.TypeOf(index.Object) == reflect.TypeOf(object) {
+			return slices.Contains(index.Values(object), value)
+		}
+	}
+	return selector.Matches(fieldsOf(object))
+}
+
+// kindOf returns the kind of an object, or of the items of a list.
+func kindOf(object runtime.Object, scheme *runtime.Scheme) (schema.GroupKind, error) {
+	gvk, err := apiutil.GVKForObject(object, scheme)
+	if err != nil {
+		return schema.GroupKind{}, fmt.Errorf("finding the kind of %T: %w", object, err)
+	}
+	kind := gvk.GroupKind()
+	if meta.IsListType(object) {
+		kind.Kind = strings.TrimSuffix(kind.Kind, "List")
+	}
+	return kind, nil
+}
+
+// itemKind returns the kind of a list's items.
+func itemKind(list client.ObjectList) schema.GroupVersionKind {
+	gvk := list.GetObjectKind().GroupVersionKind()
+	gvk.Kind = strings.TrimSuffix(gvk.Kind, "List")
+	return gvk
+}
+
+// copyInto makes into a deep copy of an object, which may have another Go type.
+func copyInto(into, from client.Object) error {
+	copied := from.DeepCopyObject()
+	if reflect.TypeOf(into) != reflect.TypeOf(from) {
+		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(copied)
+		if err != nil {
+			return fmt.Errorf("encoding a %T: %w", from, err)
+		}
+		if copied, err = decode(content, into); err != nil {
+			return err
+		}
+		copied.GetObjectKind().SetGroupVersionKind(into.GetObjectKind().GroupVersionKind())
+	}
+	reflect.ValueOf(into).Elem().Set(reflect.ValueOf(copied).Elem())
+	return nil
+}
+
+func resourceOf(kind schema.GroupKind) schema.GroupResource {
+	return schema.GroupResource{Group: kind.Group, Resource: strings.ToLower(kind.Kind) + "s"}
+}
+
+func notFound(kind schema.GroupKind, name string) error {
+	return apierrors.NewNotFound(resourceOf(kind), name)
+}

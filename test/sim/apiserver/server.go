@@ -1,0 +1,167 @@
+package apiserver
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+// Change is one write that took effect. Old is nil for a new object, New for one that is gone.
+type Change struct {
+	Kind     schema.GroupKind
+	Old, New client.Object
+}
+
+// Object returns the object as it is now, or as it was last.
+func (c Change) Object() client.Object {
+	if c.New != nil {
+		return c.New
+	}
+	return c.Old
+}
+
+// Server is an API server. Its methods are called from one goroutine.
+type Server struct {
+	Tables Tables
+	Scheme *runtime.Scheme
+
+	now     func() time.Time
+	changed func(Change)
+	version int64
+	// created numbers UIDs. Unlike version, a restore does not set it back.
+	created int
+	// applied are the fields that each field manager applied last, by the object's UID.
+	applied map[types.UID]map[string]map[string]any
+}
+
+// NewScheme returns a scheme with the kinds that the product has types for.
+func NewScheme() *runtime.Scheme {
+	scheme := runtime.NewScheme()
+	builder := runtime.NewSchemeBuilder(corev1.AddToScheme, eventsv1.AddToScheme, policyv1.AddToScheme, coordinationv1.AddToScheme, v1alpha1.AddToScheme)
+	utilruntime.Must(builder.AddToScheme(scheme))
+	return scheme
+}
+
+// New returns an empty Server. It calls changed after every write that had an effect.
+func New(scheme *runtime.Scheme, now func() time.Time, changed func(Change)) *Server {
+	return &Server{Tables: NewTables(), Scheme: scheme, now: now, changed: changed, applied: map[types.UID]map[string]map[string]any{}}
+}
+
+// Create stores a new object and returns it as stored.
+func (s *Server) Create(object client.Object) (client.Object, error) {
+	kind, err := kindOf(object, s.Scheme)
+	if err != nil {
+		return nil, err
+	}
+	if object.GetName() == "" {
+		object.SetName(object.GetGenerateName() + strconv.FormatInt(s.version+1, 36))
+	}
+	if s.Tables.Get(kind, client.ObjectKeyFromObject(object)) != nil {
+		return nil, apierrors.NewAlreadyExists(resourceOf(kind), object.GetName())
+	}
+	created, err := s.normalize(object)
+	if err != nil {
+		return nil, err
+	}
+	s.created++
+	created.SetUID(types.UID(fmt.Sprintf("%s-%d", object.GetName(), s.created)))
+	created.SetCreationTimestamp(metav1.NewTime(s.now().Truncate(time.Second)))
+	created.SetDeletionTimestamp(nil)
+	created.SetGeneration(1)
+	return s.store(kind, nil, created), nil
+}
+
+// Update replaces an object, all but its status, or with status nothing else. It returns the object
+// as stored.
+func (s *Server) Update(object client.Object, status bool) (client.Object, error) {
+	kind, err := kindOf(object, s.Scheme)
+	if err != nil {
+		return nil, err
+	}
+	current := s.Tables.Get(kind, client.ObjectKeyFromObject(object))
+	if current == nil {
+		return nil, notFound(kind, object.GetName())
+	}
+	if err := s.comparable(kind, current, object); err != nil {
+		return nil, err
+	}
+	wanted, err := s.normalize(object)
+	if err != nil {
+		return nil, err
+	}
+	next := wanted
+	if status {
+		next = current.DeepCopyObject().(client.Object)
+		copyField(next, wanted, "Status")
+	} else {
+		copyField(next, current, "Status")
+		keepSystemFields(next, current)
+	}
+	return s.store(kind, current, next), nil
+}
+
+// Mutate changes an object as a part of the cluster that is not simulated call by call: metadata,
+// spec and status at once, without conflicts. It does nothing when there is no such object.
+func (s *Server) Mutate(kind schema.GroupKind, key types.NamespacedName, change func(client.Object)) {
+	current := s.Tables.Get(kind, key)
+	if current == nil {
+		return
+	}
+	next := current.DeepCopyObject().(client.Object)
+	change(next)
+	s.store(kind, current, next)
+}
+
+// comparable returns an error when object is of an earlier version or of another UID than what is
+// stored.
+func (s *Server) comparable(kind schema.GroupKind, current, object client.Object) error {
+	if uid := object.GetUID(); uid != "" && uid != current.GetUID() {
+		return apierrors.NewConflict(resourceOf(kind), object.GetName(),
+			fmt.Errorf("precondition failed: UID in precondition: %s, UID in object meta: %s", uid, current.GetUID()))
+	}
+	if version := object.GetResourceVersion(); version != "" && version != current.GetResourceVersion() {
+		return apierrors.NewConflict(resourceOf(kind), object.GetName(), errors.New("the object has been modified"))
+	}
+	return nil
+}
+
+// store replaces current by next, unless they are equal. An object that is being deleted goes with
+// its last finalizer.
+func (s *Server) store(kind schema.GroupKind, current, next client.Object) client.Object {
+	if current != nil {
+		next.SetResourceVersion(current.GetResourceVersion())
+		if equality.Semantic.DeepEqual(current, next) {
+			return current
+		}
+		if !equality.Semantic.DeepEqual(field(current, "Spec"), field(next, "Spec")) {
+			next.SetGeneration(current.GetGeneration() + 1)
+		}
+	}
+	s.version++
+	next.SetResourceVersion(strconv.FormatInt(s.version, 10))
+	if next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0 && !waitsForKubelet(next) {
+		s.Tables.Remove(kind, client.ObjectKeyFromObject(next))
+		delete(s.applied, next.GetUID())
+		s.changed(Change{Kind: kind, Old: next})
+		return next
+	}
+	s.Tables.Set(kind, next)
+	s.changed(Change{Kind: kind, Old: current, New: next})
+	return next
+}

@@ -1,0 +1,242 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	eventsv1 "k8s.io/api/events/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
+)
+
+// Rule is an invariant.
+type Rule string
+
+// What must always hold. Times do not count while an API server is down or no controller leads.
+const (
+	RuleOneMachine Rule = "never two Machines for a ScheduledMachine"
+	RuleHeldOut    Rule = "no Machine is created while the machine is held out, nor outside its schedule"
+	RuleRecord     Rule = "the record of a removal is stored before its Node is deleted"
+	RuleNodeGone   Rule = "a request leads to the Node gone within 5 s"
+	RuleOneEvent   Rule = "one EmergencyReclaim event per request"
+	RuleOwnerFirst Rule = "no pods 5 s after the owner started a listed program"
+	RuleCleanBoot  Rule = "no pods 30 s after a boot outside the schedule"
+)
+
+// Rules returns all of them.
+func Rules() []Rule {
+	return []Rule{RuleOneMachine, RuleHeldOut, RuleRecord, RuleNodeGone, RuleOneEvent, RuleOwnerFirst, RuleCleanBoot}
+}
+
+// Allow keeps violations of the rules from failing the test.
+func (w *World) Allow(rules ...Rule) { w.allowed = append(w.allowed, rules...) }
+
+// Violations returns all violations so far, allowed ones too.
+func (w *World) Violations() []Violation { return w.violations }
+
+// Violation is one case in which a rule did not hold.
+type Violation struct {
+	Rule    Rule
+	Machine string
+	// Story is what led to it, with the fault in its last line.
+	Story string
+}
+
+const (
+	// promised is how soon after the start of a listed program no pod may run any more.
+	promised  = 5 * time.Second
+	bootLimit = 30 * time.Second
+	// installing is how long a new Node may be without its agent: until then the start of a program
+	// cannot be noticed.
+	installing = time.Minute
+	// eventLimit is when the event of a request must be stored.
+	eventLimit = time.Minute
+)
+
+func (h *Host) violated(rule Rule, format string, args ...any) {
+	h.Note("VIOLATED, "+string(rule)+": "+format, args...)
+	h.w.violations = append(h.w.violations, Violation{Rule: rule, Machine: h.Name, Story: h.w.Story(h.Name)})
+}
+
+// alarm watches something that may only last for a limited time.
+type alarm struct {
+	since   time.Time
+	longest time.Duration
+}
+
+// set begins or ends what is watched. rings is when it has lasted too long.
+func (a *alarm) set(h *Host, holds bool, start time.Time, limit time.Duration, ring func()) {
+	if !holds {
+		if !a.since.IsZero() {
+			a.since, a.longest = time.Time{}, max(a.longest, time.Since(a.since))
+		}
+		return
+	}
+	if a.since.IsZero() {
+		since := time.Now()
+		a.since = since
+		h.w.loop.At(latest(a.since, start.Add(limit)), func() { a.expire(h, since, start, limit, ring) })
+	}
+}
+
+func (a *alarm) expire(h *Host, since, start time.Time, limit time.Duration, ring func()) {
+	if a.since != since || since.IsZero() {
+		return
+	}
+	if left := h.w.left(start, limit); left > 0 {
+		h.w.loop.After(left, func() { a.expire(h, since, start, limit, ring) })
+		return
+	}
+	ring()
+}
+
+// left returns how much is left of a limit, not counting outages.
+func (w *World) left(start time.Time, limit time.Duration) time.Duration {
+	now := w.loop.Now()
+	left := limit - now.Sub(start) + w.faults.down.during(start, now)
+	if !w.faults.down.since.IsZero() {
+		left = max(left, time.Second) // checked again after the outage
+	}
+	return left
+}
+
+// check evaluates the rules about pods after each change of the host.
+func (h *Host) check() {
+	pods, now := len(h.containers) > 0 && h.power == on, h.w.loop.Now()
+	start := now
+	if h.node != nil && !h.agent.armed {
+		start = latest(start, h.node.CreationTimestamp.Add(installing))
+	}
+	h.beside.set(h, pods && h.needed(), start, promised, func() {
+		h.violated(RuleOwnerFirst, "%d pods run on the host", len(h.containers))
+	})
+	closed := h.w.closedFor(now)
+	h.outside.set(h, pods && closed > 0 && closed > now.Sub(h.booted), h.booted, bootLimit, func() {
+		h.violated(RuleCleanBoot, "%d pods run on the host, which was booted at %s", len(h.containers), clock(h.booted))
+	})
+}
+
+// recordFirst checks each Node that the controller deletes: without a record, a crash at that
+// moment would leave the Machine behind.
+func (h *Host) recordFirst(change apiserver.Change) {
+	machine := h.w.read(machineKind(), h.Name)
+	if change.New != nil || h.w.faults.sender == nil || h.scheduled == nil || machine == nil || machine.GetDeletionTimestamp() != nil {
+		return
+	}
+	status := h.scheduled.Status
+	recorded := status.Reclaim != nil && status.Reclaim.NodeUID == change.Old.GetUID() || status.Termination != nil && status.Termination.MachineUID == machine.GetUID()
+	if !recorded {
+		h.violated(RuleRecord, "status has no record of Node %s", change.Old.GetUID())
+	}
+}
+
+// request is the request of an agent.
+type request struct {
+	node   types.UID
+	at     time.Time
+	events int
+}
+
+// requested is called when the agent has stored a request on the Node.
+func (h *Host) requested() {
+	if h.scheduled == nil || len(h.scheduled.Spec.KillIfCommands) == 0 || h.w.options.Flags.SuspendEject {
+		return
+	}
+	asked := h.request
+	held := h.scheduled.Status.Reclaim.Holds()
+	h.w.faults.requested()
+	if !held {
+		h.reclaims++
+		h.awaitBy(asked.at, eventLimit, func() {
+			if asked.events == 0 {
+				h.violated(RuleOneEvent, "there is none for the request of %s", clock(asked.at))
+			}
+		})
+	}
+	h.awaitBy(asked.at, promised, func() {
+		if h.node != nil && h.node.UID == asked.node && len(h.node.Status.VolumesInUse) == 0 {
+			h.violated(RuleNodeGone, "it is still there, requested at %s", clock(asked.at))
+		}
+	})
+}
+
+// awaitBy calls check when the limit is over.
+func (h *Host) awaitBy(start time.Time, limit time.Duration, check func()) {
+	if left := h.w.left(start, limit); left > 0 {
+		h.w.loop.After(left, func() { h.awaitBy(start, limit, check) })
+		return
+	}
+	check()
+}
+
+func (w *World) eventStored(event *eventsv1.Event) {
+	name := event.Regarding.Name
+	w.events[name] = append(w.events[name], event)
+	w.note(name, "5spot: event %s", event.Reason)
+	h := w.byName[name]
+	if h == nil || event.Reason != v1alpha1.ReasonEmergencyReclaim {
+		return
+	}
+	switch {
+	case h.request == nil:
+		h.violated(RuleOneEvent, "an event without a request: %s", event.Note)
+	case h.request.events > 0:
+		h.violated(RuleOneEvent, "a second event for the request of %s", clock(h.request.at))
+	default:
+		h.request.events++
+	}
+}
+
+// needed reports whether a program runs for which the machine has to leave.
+func (h *Host) needed() bool {
+	listed := h.agent.entries
+	if h.scheduled != nil && !h.agent.armed {
+		listed = h.scheduled.Spec.KillIfCommands
+	}
+	return !h.w.options.Flags.SuspendEject &&
+		slices.ContainsFunc(listed, func(entry string) bool { return h.Runs(entry) && !slices.Contains(h.agent.spared, entry) })
+}
+
+func (w *World) closedFor(at time.Time) time.Duration {
+	if w.options.Observer == nil {
+		return 0
+	}
+	return w.options.Observer.ClosedFor(at)
+}
+
+// machineChanged checks each Machine that the controller creates.
+func (w *World) machineChanged(change apiserver.Change) {
+	if change.Old != nil || w.faults.sender == nil {
+		return
+	}
+	h := w.byName[change.New.GetLabels()[v1alpha1.ScheduledMachineLabel]]
+	if h == nil {
+		return
+	}
+	h.joins++
+	if first := h.Machine(); first != nil && first.GetUID() != change.New.GetUID() {
+		h.violated(RuleOneMachine, "%s is the second one", change.New.GetName())
+	}
+	sent := w.faults.sentAt
+	if !h.outSince.IsZero() && h.outSince.Before(sent) {
+		h.violated(RuleHeldOut, "a Machine was created at %s although the machine is held out since %s", clock(sent), clock(h.outSince))
+	}
+	if w.closedFor(sent) > frozenFor { // a process may be frozen between decision and call
+		h.violated(RuleHeldOut, "a Machine was created outside the schedule")
+	}
+}
+
+// scheduledMachineChanged follows whether the machine has to stay out.
+func (h *Host) scheduledMachineChanged(change apiserver.Change) {
+	sm, _ := change.New.(*v1alpha1.ScheduledMachine)
+	h.scheduled = sm
+	out := sm != nil && (sm.Status.Reclaim.Holds() || sm.Spec.KillSwitch || !sm.Spec.IsEnabled())
+	switch {
+	case !out:
+		h.outSince = time.Time{}
+	case h.outSince.IsZero():
+		h.outSince = time.Now()
+	}
+}

@@ -1,0 +1,174 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+)
+
+// answers reports whether the host's SSH server does.
+func (h *Host) answers() bool {
+	return h != nil && h.On() && !h.has(NoNetwork) && !h.has(NoSSH) && time.Since(h.booted) >= 15*time.Second
+}
+
+// probe is how the controller checks whether a host answers. A silent one takes it a second. It is
+// called by reconciles, while the simulation stands still.
+func (w *World) probe(ctx context.Context, address string) bool {
+	name, _, _ := net.SplitHostPort(address)
+	if w.byAddress[name].answers() {
+		return true
+	}
+	select {
+	case <-ctx.Done():
+	case <-time.After(time.Second):
+	}
+	return false
+}
+
+// dial connects to a host. TCP repeats its first packet after 1, 2, 4 … seconds; k0smotron sets no
+// limit, so a worker is lost for two minutes on a host that drops packets.
+func (k *k0smotron) dial(address string, again time.Duration, connected func(*Host), failed func(string)) {
+	const last = 64 * time.Second
+	switch h := k.w.byAddress[address]; {
+	case h.answers() && h.has(NoLogin):
+		failed("ssh: handshake failed: unable to authenticate")
+	case h.answers():
+		connected(h)
+	case again > last:
+		failed("dial tcp " + address + ":22: connect: connection timed out")
+	default:
+		k.w.loop.After(again, func() { k.dial(address, 2*again, connected, failed) })
+	}
+}
+
+// command runs something on a host that takes d. If the connection breaks meanwhile, the attempt
+// has failed.
+func (k *k0smotron) command(h *Host, d time.Duration, then func(), failed func(string)) {
+	session, address := h.session, h.address
+	k.w.loop.After(d, func() {
+		if h.session != session || h.address != address || !h.answers() {
+			failed("ssh: connection lost")
+			return
+		}
+		h.update(then)
+	})
+}
+
+// join runs a Machine's bootstrap data.
+func (k *k0smotron) join(h *Host, machine *unstructured.Unstructured) {
+	name := machine.GetName()
+	config := k.w.read(workerConfigKind(), name)
+	failed := func(failure string) {
+		h.Note("k0smotron: the join fails: %s", failure)
+		k.done(name, failure)
+	}
+	install := func() { k.command(h, 5*time.Second, func() { k.install(h, machine, config) }, failed) }
+	k.command(h, time.Second, func() {
+		switch status := h.refusal(config); {
+		case config == nil:
+			failed("no bootstrap data")
+		case status != 0:
+			failed(fmt.Sprintf("Process exited with status %d", status))
+		case h.k0s == nil:
+			install()
+		case !asksHost(config) || h.k0s.machine != name:
+			failed("Init already exists: /etc/systemd/system/k0sworker.service")
+		default:
+			h.Note("host: resets a left-over k0s")
+			k.command(h, 3*time.Second, func() {
+				h.reset()
+				install()
+			}, failed)
+		}
+	}, failed)
+}
+
+// refusal returns the exit status of the product's check.
+func (h *Host) refusal(config *unstructured.Unstructured) int {
+	if !asksHost(config) {
+		return 0
+	}
+	sm, _ := h.w.management.Tables.Get(scheduledMachineKind(), managed(config.GetName())).(*v1alpha1.ScheduledMachine)
+	switch {
+	case h.has(Kept):
+		return hostscripts.StatusKept
+	case sm != nil && slices.ContainsFunc(sm.Spec.KillIfCommands, h.Runs):
+		return hostscripts.StatusProgramRuns
+	}
+	return 0
+}
+
+// asksHost reports whether the product's check is the first command of a join: it refuses while the
+// program runs, and resets a left-over k0s.
+func asksHost(config *unstructured.Unstructured) bool {
+	return config != nil && slices.Contains(append(list(config, "preK0sCommands"), list(config, "preStartCommands")...), hostscripts.JoinCommand)
+}
+
+// killsPods reports whether the host's clean-up begins with the product's commands, which kill the
+// pods' processes at once.
+func killsPods(remote *unstructured.Unstructured) bool {
+	commands := append(list(remote, "cleanUpCommands"), list(remote, "customCleanUpCommands")...)
+	return strings.Contains(strings.Join(commands, " "), "5spot")
+}
+
+func list(object *unstructured.Unstructured, field string) []string {
+	values, _, _ := unstructured.NestedStringSlice(object.Object, "spec", field)
+	return values
+}
+
+func (k *k0smotron) install(h *Host, machine, config *unstructured.Unstructured) {
+	name := machine.GetName()
+	h.Note("k0smotron: k0s installed and started")
+	h.k0s = &k0s{
+		h: h, machine: name, config: config, providerID: "remote-machine://" + h.address + ":22",
+		credential: time.Since(machine.GetCreationTimestamp().Time) < tokenLife,
+	}
+	if h.nodeName = name; flag(config, "spec", "useSystemHostname") {
+		h.nodeName = h.Hostname
+	}
+	h.node, k.w.byNode[h.nodeName] = k.w.Node(h.nodeName), h
+	h.reconnect()
+	k.write(name, func(remote *unstructured.Unstructured) {
+		set(remote, true, "status", "initialization", "provisioned")
+		set(remote, h.k0s.providerID, "spec", "providerID")
+	})
+	k.done(name, "")
+}
+
+// cleanUp takes k0s off a host. Whatever goes wrong there is only logged, and the RemoteMachine
+// goes all the same.
+func (k *k0smotron) cleanUp(remote *unstructured.Unstructured) {
+	name := remote.GetName()
+	finished := func(result string) {
+		k.w.note(name, "k0smotron: clean-up: %s", result)
+		k.write(name, func(remote *unstructured.Unstructured) {
+			controllerutil.RemoveFinalizer(remote, remoteMachineFinalizer)
+		})
+		k.done(name, "")
+	}
+	k.dial(text(remote, "spec", "address"), time.Second, func(h *Host) {
+		k.command(h, 500*time.Millisecond, func() {
+			if h.k0s == nil || killsPods(remote) && h.k0s.machine != name {
+				finished("no k0s of this Machine")
+				return
+			}
+			h.k0s.running, h.k0s.stopped = false, true // from now on only the reset ends containers
+			if killsPods(remote) {
+				clear(h.containers)
+			}
+			k.command(h, 2*time.Second+time.Duration(len(h.containers))*170*time.Millisecond, func() {
+				h.reset()
+				finished("done")
+			}, finished)
+		}, finished)
+	}, finished)
+}
