@@ -4,8 +4,6 @@ package admission
 
 import (
 	"context"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -29,36 +27,36 @@ const (
 	poll        = 50 * time.Millisecond
 )
 
-// start starts a control plane with one of the overlays of deploy/admission.
-func start(t *testing.T, overlay string, options controlplane.Options) (*controlplane.ControlPlane, kubernetes.Interface) {
-	t.Helper()
-	cp := controlplane.ForTest(t, options)
-	apply(t, cp, "admission", overlay)
-	admin, err := kubernetes.NewForConfig(cp.Config)
-	require.NoError(t, err)
-	return cp, admin
-}
+// shared is the control plane of all tests. The policies of the management and the child cluster
+// apply to different kinds, so it can have both.
+var shared *controlplane.ControlPlane
 
-// apply applies a directory of deploy with kustomize, after a dry run without warnings.
-func apply(t *testing.T, cp *controlplane.ControlPlane, path ...string) {
-	t.Helper()
-	dir := filepath.Join(controlplane.Root(), "deploy", filepath.Join(path...))
-	manifests, err := exec.CommandContext(t.Context(), cp.Kubectl(), "kustomize", dir).Output()
-	require.NoError(t, err)
-	for _, args := range [][]string{{"--dry-run=server"}, {"--server-side"}} {
-		cmd := kubectl(t, cp, append([]string{"apply", "-f", "-"}, args...)...)
-		cmd.Stdin = strings.NewReader(string(manifests))
-		out, err := cmd.CombinedOutput()
-		require.NoError(t, err, string(out))
-		require.NotContains(t, strings.ToLower(string(out)), "warning")
+func TestMain(m *testing.M) {
+	m.Run()
+	if shared != nil {
+		_ = shared.Stop()
 	}
 }
 
-func kubectl(t *testing.T, cp *controlplane.ControlPlane, args ...string) *exec.Cmd {
+// start returns the control plane with one of the overlays of deploy/admission.
+func start(t *testing.T, overlay string) (*controlplane.ControlPlane, kubernetes.Interface) {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "kubeconfig")
-	require.NoError(t, os.WriteFile(file, cp.Kubeconfig, 0o600))
-	return exec.CommandContext(t.Context(), cp.Kubectl(), append([]string{"--kubeconfig=" + file, "--cache-dir=" + t.TempDir()}, args...)...)
+	controlplane.Require(t)
+	if shared == nil {
+		var err error
+		shared, err = controlplane.Start(controlplane.Options{CRDs: []string{filepath.Join(controlplane.Root(), "deploy", "crds")}})
+		require.NoError(t, err)
+	}
+	apply(t, "admission/"+overlay)
+	return shared, newClient(t, shared.Config)
+}
+
+// apply applies a directory of deploy, which must cause no warning.
+func apply(t *testing.T, dir string) {
+	t.Helper()
+	out, err := shared.RunKubectl(t.Context(), "apply", "--server-side", "-k", "deploy/"+dir)
+	require.NoError(t, err)
+	require.NotContains(t, strings.ToLower(out), "warning")
 }
 
 // newClient returns a client with the credentials of config.

@@ -36,7 +36,7 @@ type child struct {
 
 func startChild(t *testing.T) *child {
 	t.Helper()
-	cp, admin := start(t, "child", controlplane.Options{})
+	cp, admin := start(t, "child")
 	c := &child{cp: cp, admin: admin, node: nodeClient(t, cp, "ws-1"), other: nodeClient(t, cp, "ws-2")}
 	c.pod = newNodeWriter(t, cp, admin)
 	for name, as := range map[string]kubernetes.Interface{"ws-1": c.node, "ws-2": c.other} {

@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,11 +24,12 @@ const (
 )
 
 func TestReclaimRecord_WrittenByControllerOnly(t *testing.T) {
-	cp, admin := start(t, "management", controlplane.Options{CRDs: []string{filepath.Join(controlplane.Root(), "deploy", "crds", "5spot.finos.org_scheduledmachines.yaml")}})
+	cp, admin := start(t, "management")
 	tenant, controller := writer(t, cp, admin, "tenant"), writer(t, cp, admin, controllerAccount)
 	administrator, err := client.New(cp.Config, client.Options{Scheme: scheme(t)})
 	require.NoError(t, err)
 	sm := scheduledMachine()
+	sm.Name = "recorded"
 	require.NoError(t, administrator.Create(t.Context(), sm))
 	status := func(as client.Client, body string, o ...client.SubResourcePatchOption) error {
 		return as.Status().Patch(t.Context(), sm.DeepCopy(), client.RawPatch("application/merge-patch+json", []byte(body)), o...)

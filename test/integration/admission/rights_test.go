@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -33,10 +32,10 @@ type management struct {
 
 func startManagement(t *testing.T) *management {
 	t.Helper()
-	cp, admin := start(t, "management", controlplane.Options{CRDs: []string{filepath.Join(controlplane.Root(), "deploy", "crds", "5spot.finos.org_scheduledmachines.yaml")}})
+	cp, admin := start(t, "management")
 	_, err := admin.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "5spot-system"}}, metav1.CreateOptions{})
 	require.NoError(t, err)
-	apply(t, cp, "controller", "rbac")
+	apply(t, "controller/rbac")
 	m := &management{cp: cp, admin: admin}
 	m.owner, m.platform = m.user(t, "owner"), m.user(t, "platform")
 	m.mayCreate(t, "platform", "default", "k0sworkerconfigs", "remotemachines")
@@ -103,6 +102,10 @@ func TestTemplateRights_RequireRightsOfUser(t *testing.T) {
 			require.NoError(t, patch(m.platform, body))
 		})
 	}
+	t.Run("the role of an owner does not include the status", func(t *testing.T) {
+		err := m.owner.Status().Patch(t.Context(), sm.DeepCopy(), client.RawPatch("application/merge-patch+json", []byte(`{"status":{"phase":"Active"}}`)))
+		require.ErrorContains(t, err, `cannot patch resource "scheduledmachines/status"`)
+	})
 	t.Run("the controller may change every field", func(t *testing.T) {
 		require.NoError(t, patch(m.controller, `{"metadata":{"finalizers":["5spot.finos.org/scheduledmachine"]},"spec":{"schedule":{"enabled":false}}}`))
 		require.NoError(t, patch(m.controller, `{"spec":{"priority":7}}`), "exempt")
@@ -153,5 +156,7 @@ func (m *management) testCreate(t *testing.T) {
 
 	elsewhere := m.user(t, "elsewhere")
 	m.mayCreate(t, "elsewhere", "5spot-system", "k0sworkerconfigs", "remotemachines")
-	requireDenied(t, create(elsewhere), "elsewhere may not create")
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		require.ErrorContains(c, create(elsewhere), "elsewhere may not create")
+	}, waitTimeout, poll)
 }

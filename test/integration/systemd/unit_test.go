@@ -13,56 +13,40 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
-func TestUnit_IsActiveWithoutANode(t *testing.T) {
+func TestUnit(t *testing.T) {
+	cp := controlplane.ForTest(t, controlplane.Options{})
 	m := startManager(t)
-	m.write("etc/reclaim.toml", "match_commands = ['java']\n")
-	m.must("start", systemd.UnitName) // returns after READY=1
-	m.awaitStatus("standby: no usable credential: no kubeconfig at /run/5spot/kubelet.conf")
-	require.Equal(t, "active", m.show("ActiveState"))
-	require.Equal(t, "0", m.show("NRestarts"))
-}
 
-func TestUnit_ReloadsTheConfiguration(t *testing.T) {
-	m := startManager(t)
-	// The file is behind a link to another directory, so only SIGHUP reloads it.
+	t.Log("The unit is active without a Node")
 	m.write("etc/elsewhere/reclaim.toml", "match_commands = ['java']\n")
 	require.NoError(t, os.Symlink("elsewhere/reclaim.toml", m.path("etc/reclaim.toml")))
-	m.must("start", systemd.UnitName)
+	m.must("start", systemd.UnitName) // returns after READY=1
+	m.awaitStatus("standby: no usable credential: no kubeconfig at /run/5spot/kubelet.conf")
+
+	t.Log("It reloads a file behind a link to another directory, for which inotify has no event")
 	m.write("etc/elsewhere/reclaim.toml", "match_commands = ['/usr/bin/java']\n")
 	m.must("reload", systemd.UnitName)
 	m.awaitStatus("configuration refused: /run/5spot/reclaim.toml:1: match_commands")
 	require.Equal(t, "active", m.show("ActiveState"))
-}
+	require.Equal(t, "0", m.show("NRestarts"))
 
-func TestUnit_RestartsAStoppedAgent(t *testing.T) {
-	m := startManager(t)
-	m.must("start", systemd.UnitName)
+	t.Log("The watchdog restarts an agent that hangs")
 	before := m.number("MainPID")
+	require.Positive(t, before)
 	require.NoError(t, syscall.Kill(before, syscall.SIGSTOP))
-	require.Eventually(t, func() bool {
-		return m.show("NRestarts") == "1" && m.show("ActiveState") == "active" && m.number("MainPID") != before
-	}, waitTimeout, poll)
-}
-
-func TestUnit_Stops(t *testing.T) {
-	m := startManager(t)
-	m.must("start", systemd.UnitName)
-	m.must("stop", systemd.UnitName)
-	require.Equal(t, "inactive", m.show("ActiveState"), "the unit must not fail or be killed after the timeout")
-}
-
-// The unit's restrictions must not keep the kernel's process events from the agent.
-func TestUnit_SeesAProgramStartDespiteItsHardening(t *testing.T) {
-	cp := controlplane.ForTest(t, controlplane.Options{})
-	m := startManager(t)
 	w, err := workstation.New(cp, "ws-1", m.path("etc"))
 	require.NoError(t, err)
 	require.NoError(t, w.Match("unit-owner"))
 	_, err = w.Register(t.Context())
 	require.NoError(t, err)
-	m.must("start", systemd.UnitName)
 	m.awaitStatus("armed: 1 commands, 0 argument substrings; proc-connector; Node ws-1")
+	require.Equal(t, "1", m.show("NRestarts"))
+
+	t.Log("The unit's restrictions do not keep the kernel's process events from the agent")
 	proctest.Sleeper(t, "unit-owner")
 	m.awaitStatus("requested: process-match: unit-owner")
 	require.Contains(t, m.log(), "match.source=exec")
+
+	m.must("stop", systemd.UnitName)
+	require.Equal(t, "inactive", m.show("ActiveState"), "the unit must not fail or be killed after the timeout")
 }
