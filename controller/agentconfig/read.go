@@ -3,6 +3,7 @@ package agentconfig
 import (
 	"context"
 	"errors"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -26,7 +27,28 @@ func (r *Reconciler) readChild(ctx context.Context, key childcluster.ClusterKey,
 			return nil, &unreadableError{err}
 		}
 	}
-	return newObserved(r.ownerID(key), namespaces.Items, nodes.Items, configs.Items), nil
+	siblings, err := childcluster.SiblingsOf(ctx, r.Client, key)
+	if err != nil {
+		return nil, err
+	}
+	seen := newObserved(r.ownerID(key), namespaces.Items, nodes.Items, configs.Items)
+	for _, sm := range siblings {
+		seen.leaveOut(sm)
+	}
+	return seen, nil
+}
+
+// leaveOut hides the Node and ConfigMap of a machine that is configured through another connection.
+// Otherwise this pass would remove its agent.
+func (o *observed) leaveOut(sm *v1alpha1.ScheduledMachine) {
+	names := []string{sm.Name, strings.TrimPrefix(o.configOf[sm.Name], reclaim.ConfigMapName(""))}
+	if sm.Status.NodeRef != nil {
+		names = append(names, sm.Status.NodeRef.Name)
+	}
+	for _, name := range names {
+		delete(o.nodes, name)
+		delete(o.configs, reclaim.ConfigMapName(name))
+	}
 }
 
 // unreadableError is returned if a child cluster rejects a list or does not complete it. Its text

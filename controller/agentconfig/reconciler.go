@@ -19,7 +19,6 @@ import (
 
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/ownwrites"
 )
 
 // workers is the number of child clusters that are written to at the same time. It is high because
@@ -48,8 +47,9 @@ type Reconciler struct {
 	// Client reads from the manager's cache; Live reads from the API server.
 	Client client.Client
 	Live   client.Reader
-	// Writes delays a condition until the cache has this process's last write of the ScheduledMachine.
-	Writes *ownwrites.Tracker
+	// Latest reads ScheduledMachines that include the writes of Client, which avoids conflicts. It may
+	// wait for the cache. It is optional.
+	Latest client.Reader
 	// Children are the connections to the child clusters.
 	Children *childcluster.Cache
 	// Version is the version of the Machines that the management cluster serves.
@@ -137,6 +137,6 @@ func (r *Reconciler) Cleanup(ctx context.Context, key childcluster.ClusterKey) {
 // ownerID returns the value of reclaim.LabelProjectedBy for one child cluster of this management
 // cluster. It is a hash, because a label value is too short for a namespace and a name.
 func (r *Reconciler) ownerID(key childcluster.ClusterKey) string {
-	sum := sha256.Sum256([]byte(string(r.Management) + "/" + key.String()))
+	sum := sha256.Sum256([]byte(string(r.Management) + "/" + key.Namespace + "/" + key.ClusterName()))
 	return hex.EncodeToString(sum[:])[:16]
 }

@@ -61,19 +61,17 @@ func (r *Reconciler) conditionOf(ctx context.Context, latest *v1alpha1.Scheduled
 	return r.condition(ctx, d, seen, unreachable)
 }
 
-// latest returns the current ScheduledMachine, or nil if the cache does not have it yet. The pass may
-// have written to the child cluster for seconds since it listed the ScheduledMachines, and a removal
-// may have begun meanwhile.
+// latest returns the current ScheduledMachine. The pass may have written to the child cluster for
+// seconds since it listed the ScheduledMachines, and a removal may have begun meanwhile.
 func (r *Reconciler) latest(ctx context.Context, listed *v1alpha1.ScheduledMachine) (*v1alpha1.ScheduledMachine, error) {
 	cached := &v1alpha1.ScheduledMachine{}
-	if err := r.Client.Get(ctx, client.ObjectKeyFromObject(listed), cached); err != nil {
+	if err := cmp.Or[client.Reader](r.Latest, r.Client).Get(ctx, client.ObjectKeyFromObject(listed), cached); err != nil {
 		return nil, err
 	}
 	if order, err := resourceversion.CompareResourceVersion(cached.ResourceVersion, listed.ResourceVersion); err == nil && order > 0 {
 		listed = cached
 	}
-	latest, _, err := r.Writes.Latest(ctx, listed)
-	return latest, err
+	return listed, nil
 }
 
 // condition patches the conditions alone. The patch carries the resourceVersion, because a list in
@@ -88,8 +86,8 @@ func (r *Reconciler) condition(ctx context.Context, d desired, seen *observed, u
 		return nil
 	}
 	latest, err := r.latest(ctx, d.sm)
-	if err != nil || latest == nil {
-		return cmp.Or(err, errStale)
+	if err != nil {
+		return err
 	}
 	if latest != d.sm {
 		return r.conditionOf(ctx, latest, d, seen, unreachable)

@@ -84,8 +84,10 @@ func clusterOf(_ context.Context, o client.Object) (childcluster.ClusterKey, boo
 func (r *Reconciler) clusterOfMachine(ctx context.Context, o client.Object) (childcluster.ClusterKey, bool) {
 	name, _, _ := unstructured.NestedString(o.(*unstructured.Unstructured).Object, "spec", "clusterName")
 	sm := &v1alpha1.ScheduledMachine{}
-	err := r.Client.Get(ctx, client.ObjectKeyFromObject(o), sm, client.UnsafeDisableDeepCopy)
-	return childcluster.ClusterKey{Namespace: o.GetNamespace(), Name: name}, err != nil || !beingRemoved(sm)
+	if err := r.Client.Get(ctx, client.ObjectKeyFromObject(o), sm, client.UnsafeDisableDeepCopy); err != nil {
+		return childcluster.ClusterKey{Namespace: o.GetNamespace(), Name: name}, true
+	}
+	return childcluster.Key(sm), !beingRemoved(sm)
 }
 
 // nodeBeingRemoved reports whether a Node belongs to a ScheduledMachine that is being removed. If a

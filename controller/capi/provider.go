@@ -57,7 +57,11 @@ func provided(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, p
 	}
 	object := newObject(sm, schema.FromAPIVersionAndKind(template.APIVersion, template.Kind))
 	object.Object["spec"] = spec
-	hash, err := hashOf(object)
+	if own := template.Metadata; own != nil {
+		object.SetLabels(merge(own.Labels, object.GetLabels()))
+		object.SetAnnotations(merge(own.Annotations, object.GetAnnotations()))
+	}
+	hash, err := hashOf(object, template.Metadata)
 	if err != nil {
 		return nil, fmt.Errorf("%s.spec: %w", path, err)
 	}
@@ -75,8 +79,12 @@ func Outdated(there, wanted *unstructured.Unstructured) bool {
 }
 
 // hashOf returns a hash of the template that does not depend on the order of its fields.
-func hashOf(object *unstructured.Unstructured) (string, error) {
-	data, err := json.Marshal([]any{object.GetAPIVersion(), object.GetKind(), object.Object["spec"]})
+func hashOf(object *unstructured.Unstructured, metadata *v1alpha1.TemplateMetadata) (string, error) {
+	parts := []any{object.GetAPIVersion(), object.GetKind(), object.Object["spec"]}
+	if metadata != nil { // other templates keep the hash that released versions stored
+		parts = append(parts, metadata)
+	}
+	data, err := json.Marshal(parts)
 	if err != nil {
 		return "", err
 	}

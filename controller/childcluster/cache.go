@@ -10,26 +10,16 @@ import (
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
-
-// ClusterKey identifies a child cluster by the namespace of its ScheduledMachines and
-// spec.clusterName.
-type ClusterKey types.NamespacedName
-
-func (k ClusterKey) String() string { return types.NamespacedName(k).String() }
-
-// Key returns the child cluster of a ScheduledMachine.
-func Key(sm *v1alpha1.ScheduledMachine) ClusterKey {
-	return ClusterKey{Namespace: sm.Namespace, Name: sm.Spec.ClusterName}
-}
 
 // Cache has the connections to the child clusters. Its methods are safe for concurrent use, and the
 // exported ones never wait for a child cluster.
 type Cache struct {
+	// Live reads the Secrets that spec.kubeconfigSecretRef names. They can have any type and name, so
+	// the informer cache does not have them.
+	Live client.Reader
+
 	secrets client.Reader
 	log     logr.Logger
 
@@ -50,7 +40,7 @@ type entry struct {
 
 // NewCache returns a Cache that reads kubeconfig Secrets through secrets.
 func NewCache(secrets client.Reader, log logr.Logger) *Cache {
-	return &Cache{secrets: secrets, log: log, clusters: map[ClusterKey]entry{}}
+	return &Cache{Live: secrets, secrets: secrets, log: log, clusters: map[ClusterKey]entry{}}
 }
 
 // OnNode adds a handler for the Nodes of all child clusters. It is called at once for those in

@@ -69,13 +69,29 @@ func nodeNamesOf(object client.Object) []string {
 // MachinesOf returns the ScheduledMachines of a child cluster. From a cache they must not be
 // changed.
 func MachinesOf(ctx context.Context, scheduled client.Reader, key ClusterKey) ([]*v1alpha1.ScheduledMachine, error) {
-	machines, err := list(ctx, scheduled, key, client.MatchingFields{fieldClusterName: key.Name})
+	machines, err := list(ctx, scheduled, key, client.MatchingFields{fieldClusterName: key.ClusterName()})
 	if err != nil || len(machines) > 0 {
 		return machines, err
 	}
 	// A child cluster without ScheduledMachines is cleaned up and disconnected, so an empty answer
 	// must not depend on an index.
 	return list(ctx, scheduled, key)
+}
+
+// SiblingsOf returns the ScheduledMachines that reach the same Cluster with another kubeconfig. From
+// a cache they must not be changed.
+func SiblingsOf(ctx context.Context, scheduled client.Reader, key ClusterKey) ([]*v1alpha1.ScheduledMachine, error) {
+	var found v1alpha1.ScheduledMachineList
+	if err := scheduled.List(ctx, &found, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("listing ScheduledMachines in %s: %w", key.Namespace, err)
+	}
+	var siblings []*v1alpha1.ScheduledMachine
+	for i := range found.Items {
+		if sm := &found.Items[i]; sm.Spec.ClusterName == key.ClusterName() && Key(sm) != key {
+			siblings = append(siblings, sm)
+		}
+	}
+	return siblings, nil
 }
 
 // OwnersOf returns the ScheduledMachines that a Node may belong to: the one with its name, and
@@ -95,7 +111,7 @@ func OwnersOf(ctx context.Context, scheduled client.Reader, key ClusterKey, node
 	if err != nil {
 		return owners, client.IgnoreNotFound(err)
 	}
-	if named.Spec.ClusterName == key.Name {
+	if Key(named) == key {
 		owners = append(owners, named)
 	}
 	return owners, nil
@@ -109,7 +125,7 @@ func list(ctx context.Context, scheduled client.Reader, key ClusterKey, by ...cl
 	}
 	var machines []*v1alpha1.ScheduledMachine
 	for i := range found.Items {
-		if found.Items[i].Spec.ClusterName == key.Name {
+		if Key(&found.Items[i]) == key {
 			machines = append(machines, &found.Items[i])
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // The kubeconfig Secret, as Cluster API writes it.
@@ -45,6 +46,9 @@ func (e *secretError) Error() string { return e.text }
 // kubeconfig returns the content of a child cluster's kubeconfig Secret. An error that is not a
 // secretError is one of the management cluster.
 func (c *Cache) kubeconfig(ctx context.Context, key ClusterKey) ([]byte, error) {
+	if name, field, ok := key.secretRef(); ok {
+		return c.referenced(ctx, types.NamespacedName{Namespace: key.Namespace, Name: name}, field)
+	}
 	secret := &corev1.Secret{}
 	name := types.NamespacedName{Namespace: key.Namespace, Name: key.Name + secretSuffix}
 	err := c.secrets.Get(ctx, name, secret)
@@ -59,4 +63,19 @@ func (c *Cache) kubeconfig(ctx context.Context, key ClusterKey) ([]byte, error) 
 		return nil, &secretError{fmt.Sprintf("secret %s has no data under the key %q", name, SecretKey)}
 	}
 	return secret.Data[SecretKey], nil
+}
+
+// referenced is kubeconfig for spec.kubeconfigSecretRef. It lists by name, because the controller's
+// role has no verb get for Secrets.
+func (c *Cache) referenced(ctx context.Context, name types.NamespacedName, key string) ([]byte, error) {
+	var found corev1.SecretList
+	switch err := c.Live.List(ctx, &found, client.InNamespace(name.Namespace), client.MatchingFields{"metadata.name": name.Name}); {
+	case err != nil:
+		return nil, fmt.Errorf("reading secret %s: %w", name, err)
+	case len(found.Items) == 0:
+		return nil, &secretError{fmt.Sprintf("secret %s does not exist; create it or correct spec.kubeconfigSecretRef.name", name)}
+	case len(found.Items[0].Data[key]) == 0:
+		return nil, &secretError{fmt.Sprintf("secret %s has no data under the key %q; correct spec.kubeconfigSecretRef.key", name, key)}
+	}
+	return found.Items[0].Data[key], nil
 }

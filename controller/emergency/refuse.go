@@ -103,7 +103,7 @@ func (r *Reconciler) clearRefusal(ctx context.Context, s *scope) error {
 // updateCondition updates the status and ignores a conflict, because the newer object triggers
 // another reconcile.
 func (r *Reconciler) updateCondition(ctx context.Context, s *scope) error {
-	err := r.updateStatus(ctx, s)
+	err := r.updateStatus(ctx, s, &s.sm.Status)
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 		return nil
 	}

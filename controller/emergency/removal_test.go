@@ -56,7 +56,7 @@ func TestReconcile_StoresRecordBeforeDeletes(t *testing.T) {
 		require.Contains(t, f.writes, write)
 		return slices.Index(f.writes, write)
 	}
-	stored := at("update status ScheduledMachine")
+	stored := at("patch status ScheduledMachine")
 	require.Less(t, stored, at("delete Node"))
 	require.Less(t, stored, at("delete Machine"))
 	require.Less(t, at("delete Node"), at("create Event"))

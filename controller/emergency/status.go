@@ -18,6 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
+	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // errCalledOff is returned if the ScheduledMachine no longer requires the removal.
@@ -112,7 +113,7 @@ func (r *Reconciler) store(ctx context.Context, s *scope, apply func(*v1alpha1.S
 	for {
 		before := s.sm.Status.DeepCopy()
 		apply(&s.sm.Status)
-		err := r.updateStatus(ctx, s)
+		err := r.updateStatus(ctx, s, before)
 		if err == nil {
 			r.Metrics.Steps(before, &s.sm.Status)
 			return nil
@@ -145,8 +146,8 @@ func (s *scope) wantedBy(latest *v1alpha1.ScheduledMachine) bool {
 	return latest.Spec.KillSwitch
 }
 
-func (r *Reconciler) updateStatus(ctx context.Context, s *scope) error {
-	if err := r.Client.Status().Update(ctx, s.sm); err != nil {
+func (r *Reconciler) updateStatus(ctx context.Context, s *scope, stored *v1alpha1.ScheduledMachineStatus) error {
+	if err := status.Patch(ctx, r.Client, s.sm, stored); err != nil {
 		return fmt.Errorf("storing the status of ScheduledMachine %s: %w", s.sm.Name, err)
 	}
 	r.memory.of(client.ObjectKeyFromObject(s.sm)).written = s.sm.DeepCopy()

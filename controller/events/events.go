@@ -48,7 +48,7 @@ func Hold(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before *v1alph
 	case !record.Holds():
 		send(to, sm, corev1.EventTypeNormal, v1alpha1.ReasonReclaimReleased, "The machine follows its schedule again, reclaim "+record.ID+" is over")
 	case before.ScheduleDisabledAt == nil && record.ScheduleDisabledAt != nil:
-		send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonEmergencyReclaimDisabledSchedule, "spec.schedule.enabled was set to false, so the machine stays with its owner until it is true")
+		send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonEmergencyReclaimDisabledSchedule, sm.Spec.EnabledField()+" was set to false, so the machine stays with its owner until it is true")
 	}
 }
 

@@ -26,7 +26,6 @@ import (
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
-	"5spot.finos.org/node-reclaim/controller/ownwrites"
 	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/controller/setup"
 	"5spot.finos.org/node-reclaim/internal/version"
@@ -50,12 +49,17 @@ func Run(ctx context.Context, cluster *rest.Config, o Options) error {
 		return fmt.Errorf("connecting to the management cluster: %w", err)
 	}
 	children := childcluster.NewCache(mgr.GetClient(), logger)
+	children.Live = mgr.GetAPIReader()
 	defer children.Close()
 	counted, err := addMetrics(mgr, children, o)
 	if err != nil {
 		return err
 	}
-	if err := addControllers(ctx, mgr, children, counted, o); err != nil {
+	management, err := newClients(mgr, o)
+	if err != nil {
+		return err
+	}
+	if err := addControllers(ctx, mgr, management, children, counted, o); err != nil {
 		return err
 	}
 	return mgr.Start(ctx)
@@ -119,7 +123,7 @@ func watched(namespace string) map[string]cache.Config {
 	return map[string]cache.Config{namespace: {}}
 }
 
-func addControllers(ctx context.Context, mgr ctrl.Manager, children *childcluster.Cache, counted *metrics.Metrics, o Options) error {
+func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, children *childcluster.Cache, counted *metrics.Metrics, o Options) error {
 	version, err := capi.Discover(mgr.GetRESTMapper())
 	if err != nil {
 		return err
@@ -138,8 +142,6 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, children *childcluste
 	if err := mgr.Add(onDuty); err != nil {
 		return err
 	}
-	writes := ownwrites.New(mgr.GetAPIReader(), time.Now)
-	management := writes.Client(mgr.GetClient())
 	emergencies := &emergency.Reconciler{
 		Duty:   onDuty,
 		Client: management, Live: mgr.GetAPIReader(), Children: children, Version: version,
@@ -147,12 +149,13 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, children *childcluste
 		Suspended: o.SuspendEject, Metrics: counted, Hosts: hosts,
 	}
 	machines := &scheduledmachine.Reconciler{
-		Client: management, Live: mgr.GetAPIReader(), Writes: writes, Children: children, Version: version,
+		Client: management, Live: mgr.GetAPIReader(), Latest: management.latest, Children: children, Version: version,
 		Events: mgr.GetEventRecorder("5spot-controller"), Now: time.Now, Metrics: counted,
 		DrainRules: drainRules, Hosts: hosts, Joins: scheduledmachine.Joins{Limit: o.MaxJoins},
+		Providers: scheduledmachine.Providers{Informers: management.providers},
 	}
 	agents := &agentconfig.Reconciler{
-		Client: management, Live: mgr.GetAPIReader(), Writes: writes, Children: children,
+		Client: management, Live: mgr.GetAPIReader(), Latest: management.latest, Children: children,
 		Version: version, Management: identity, Events: mgr.GetEventRecorder("5spot-controller"), Wrap: counted.Reconciler,
 	}
 	connections := &childcluster.Reconciler{

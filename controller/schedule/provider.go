@@ -98,3 +98,9 @@ func (s *Schedule) closeAt(field, date string, hour int) error {
 	}
 	return nil
 }
+
+// InSession reports whether t is covered without except and openUntil.
+func (s Schedule) InSession(t time.Time) bool {
+	s.except, s.openUntil = nil, time.Time{}
+	return s.Active(t)
+}

@@ -3,7 +3,6 @@ package scheduledmachine
 import (
 	"cmp"
 	"errors"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -56,26 +55,6 @@ func (s *scope) setReachable(err error) {
 		return
 	}
 	s.set(v1alpha1.ConditionChildClusterReachable, yes(v1alpha1.ReasonConnected, ""))
-}
-
-func (s *scope) scheduled() verdict {
-	status := s.sm.Status
-	switch {
-	case s.faultReason() == v1alpha1.ReasonInvalidSchedule:
-		return unknown(v1alpha1.ReasonInvalidSchedule, s.fault.Error())
-	case !s.enabled():
-		return no(v1alpha1.ReasonScheduleDisabled, "spec.schedule.enabled is false")
-	case status.InSchedule:
-		return yes(v1alpha1.ReasonInSchedule, when("In schedule until ", status.NextCleanup, "Always in schedule"))
-	}
-	return no(v1alpha1.ReasonOutOfSchedule, when("Out of schedule until ", status.NextActivation, "Out of schedule; the schedule does not open again"))
-}
-
-func when(before string, edge *metav1.Time, otherwise string) string {
-	if edge == nil {
-		return otherwise
-	}
-	return before + edge.UTC().Format(time.RFC3339)
 }
 
 // machineReady returns the condition MachineReady. The reason is the first step on the way to a

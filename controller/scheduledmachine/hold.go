@@ -35,10 +35,7 @@ func (r *Reconciler) hold(ctx context.Context, s *scope) error {
 		record.ReturnsAt = &at
 	}
 	if s.released() {
-		now := microtime(s.now)
-		record.ReleasedAt, record.ReturnsAt = &now, nil
-		s.set(v1alpha1.ConditionReclaimed, no(v1alpha1.ReasonReleased, "The machine follows its schedule again"))
-		return nil
+		return r.release(ctx, s)
 	}
 	if s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule {
 		if err := r.disableSchedule(ctx, s); err != nil {
@@ -47,6 +44,20 @@ func (r *Reconciler) hold(ctx context.Context, s *scope) error {
 	}
 	s.set(v1alpha1.ConditionReclaimed, yes(v1alpha1.ReasonEmergencyReclaim, s.heldMessage()))
 	return r.copyHold(ctx, s)
+}
+
+// release ends the hold, and enables the schedule if a controller disabled it for this reclaim. That
+// includes an earlier version, which also did so with afterReclaim: Return.
+func (r *Reconciler) release(ctx context.Context, s *scope) error {
+	if spec := &s.sm.Spec; s.sm.ScheduleDisabledByReclaim() && !s.enabled() {
+		if err := r.annotate(ctx, s, "setting "+spec.EnabledField()+" to true after a release", map[string]any{}, spec.EnabledPatch(true)); err != nil {
+			return err
+		}
+	}
+	record := s.sm.Status.Reclaim
+	record.ReleasedAt, record.ReturnsAt = new(microtime(s.now)), nil
+	s.set(v1alpha1.ConditionReclaimed, no(v1alpha1.ReasonReleased, "The machine follows its schedule again"))
+	return nil
 }
 
 // restoreHold restores status.reclaim from HoldAnnotation after a restore or a move.
@@ -116,21 +127,20 @@ func (s *scope) released() bool {
 	return s.over(record.ReturnsAt.Time)
 }
 
-// disableSchedule sets spec.schedule.enabled to false, once for each reclaim. The same patch
+// disableSchedule sets the spec's EnabledField to false, once for each reclaim. The same patch
 // records the id of the reclaim and fails if the object has changed. Otherwise a delayed replica
 // could overwrite a later change by an administrator.
 func (r *Reconciler) disableSchedule(ctx context.Context, s *scope) error {
 	record := s.sm.Status.Reclaim
 	if !s.sm.ScheduleDisabledByReclaim() {
-		err := r.annotate(ctx, s, "setting spec.schedule.enabled to false after a reclaim",
-			map[string]any{v1alpha1.ScheduleDisabledForAnnotation: record.ID}, map[string]any{"schedule": map[string]any{"enabled": false}})
+		err := r.annotate(ctx, s, "setting "+s.sm.Spec.EnabledField()+" to false after a reclaim",
+			map[string]any{v1alpha1.ScheduleDisabledForAnnotation: record.ID}, s.sm.Spec.EnabledPatch(false))
 		if err != nil {
 			return err
 		}
 	}
 	if record.ScheduleDisabledAt == nil {
-		now := microtime(s.now)
-		record.ScheduleDisabledAt = &now
+		record.ScheduleDisabledAt, record.ScheduleDisabledGeneration = new(microtime(s.now)), s.sm.Generation
 	}
 	return nil
 }
@@ -153,11 +163,15 @@ func (s *scope) heldMessage() string {
 	if s.fault != nil {
 		return message + "Its schedule is invalid"
 	}
-	at, open := s.schedule.FirstActive(record.ReturnsAt.Time)
-	if !open || !s.enabled() {
+	ref := s.sm.Spec.Schedule
+	switch at, open := s.schedule.FirstActive(record.ReturnsAt.Time); {
+	case !s.enabled() && !s.sm.ScheduleDisabledByReclaim(), !open && !ref.IsReference():
 		return message + "Its schedule does not open again"
+	case !open:
+		message += "Rejoins when " + ref.Kind + " " + ref.Name + " is active, at the earliest " + s.clock(record.ReturnsAt.Time)
+	default:
+		message += "Rejoins " + s.clock(at)
 	}
-	message += "Rejoins " + s.clock(at)
 	if program != "" {
 		message += " if " + program + " is not running"
 	}
@@ -167,10 +181,7 @@ func (s *scope) heldMessage() string {
 // clock formats a time in the zone of the schedule: with the weekday within the next week,
 // otherwise with the date.
 func (s *scope) clock(t time.Time) string {
-	zone, err := time.LoadLocation(s.sm.Spec.Schedule.Timezone)
-	if err != nil {
-		zone = time.UTC
-	}
+	zone := s.schedule.Zone()
 	if t.Sub(s.now) < 7*24*time.Hour {
 		return t.In(zone).Format("on Monday at 15:04 MST")
 	}
@@ -180,7 +191,8 @@ func (s *scope) clock(t time.Time) string {
 // releaseCommand returns the command that releases the machine.
 func (s *scope) releaseCommand() string {
 	if s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule {
-		return fmt.Sprintf(`To return it: kubectl -n %s patch sm %s --type=merge -p '{"spec":{"schedule":{"enabled":true}}}'`, s.sm.Namespace, s.sm.Name)
+		patch, _ := json.Marshal(s.sm.Spec.EnabledPatch(true)) // maps of booleans always encode
+		return fmt.Sprintf(`To return it: kubectl -n %s patch sm %s --type=merge -p '{"spec":%s}'`, s.sm.Namespace, s.sm.Name, patch)
 	}
 	return strings.Join([]string{"To return it: kubectl -n", s.sm.Namespace, "annotate --overwrite sm", s.sm.Name,
 		v1alpha1.ReleaseAnnotation + "=" + s.sm.Status.Reclaim.ID}, " ")

@@ -56,10 +56,6 @@ func (s *scope) due() bool {
 	return !s.deleting() && s.sm.Status.InSchedule && s.enabled() && !s.sm.Spec.KillSwitch && !s.sm.Status.Reclaim.Holds()
 }
 
-func (s *scope) enabled() bool {
-	return s.sm.Spec.Schedule.Enabled == nil || *s.sm.Spec.Schedule.Enabled
-}
-
 // create creates the bootstrap, infrastructure and Machine objects. After an interruption, the next
 // reconcile creates those that are missing.
 func (r *Reconciler) create(ctx context.Context, s *scope) error {
@@ -127,7 +123,7 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) error {
 // ensure creates an object unless it exists and belongs to the ScheduledMachine. ready is false
 // while a previous object with the same name is being deleted.
 func (r *Reconciler) ensure(ctx context.Context, s *scope, object *unstructured.Unstructured) (ready bool, err error) {
-	err = r.Client.Create(ctx, object.DeepCopy())
+	err = r.Client.Create(ctx, object.DeepCopy(), client.FieldValidation(metav1.FieldValidationStrict))
 	if err == nil {
 		return true, nil
 	}
@@ -136,7 +132,7 @@ func (r *Reconciler) ensure(ctx context.Context, s *scope, object *unstructured.
 			object.GroupVersionKind().String() + "; install its provider or correct apiVersion and kind"}
 	}
 	if refused(err) {
-		return false, &Fault{Reason: v1alpha1.ReasonRefused, Message: err.Error()}
+		return false, refusalOf(s.sm, object, err)
 	}
 	if !apierrors.IsAlreadyExists(err) {
 		return false, err

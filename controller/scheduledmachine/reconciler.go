@@ -26,7 +26,6 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
-	"5spot.finos.org/node-reclaim/controller/ownwrites"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 	"5spot.finos.org/node-reclaim/controller/setup"
 )
@@ -48,8 +47,11 @@ type Reconciler struct {
 	// Client reads from the manager's cache; Live reads from the API server.
 	Client client.Client
 	Live   client.Reader
-	// Writes delays a reconcile until the cache has this process's last write of the ScheduledMachine.
-	Writes *ownwrites.Tracker
+	// Latest reads ScheduledMachines that include the writes of Client, which avoids conflicts. It may
+	// wait for the cache. It is optional.
+	Latest client.Reader
+	// Providers watches the objects that schedules refer to.
+	Providers Providers
 	// Children are the connections to the child clusters.
 	Children *childcluster.Cache
 	// Version is the version of the Machines that the management cluster serves.
@@ -81,6 +83,7 @@ func (r *Reconciler) Controller() setup.Controller {
 			}},
 		},
 		Sources: []source.Source{
+			source.Func(r.watchProviders),
 			queueing.NodeSource(r.Client, r.Children, nodeMatters),
 			queueing.ConnectionSource(r.Client, r.Children),
 		},
@@ -107,6 +110,7 @@ func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Objec
 	return requests
 }
 
+// Released controllers need the verb update, during a rollout and after a rollback.
 // +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines,verbs=get;list;watch;update;patch
 // +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines/status,verbs=update
 // +kubebuilder:rbac:groups=cluster.x-k8s.io,resources=machines,verbs=get;list;watch;create;patch;delete
@@ -120,9 +124,10 @@ func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Objec
 // After a conflict it reads the object from the API server and retries at once. The watch that
 // feeds the cache may have stalled, and the owner of a workstation must not wait for it.
 func (r *Reconciler) Reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachine) (ctrl.Result, error) {
-	sm, retryAfter, err := r.Writes.Latest(ctx, sm)
-	if err != nil || sm == nil {
-		return ctrl.Result{RequeueAfter: retryAfter}, err
+	if r.Latest != nil {
+		if err := r.Latest.Get(ctx, key(sm), sm); err != nil {
+			return ctrl.Result{}, client.IgnoreNotFound(err)
+		}
 	}
 	result, err := r.reconcile(ctx, sm)
 	if !apierrors.IsConflict(err) {
@@ -143,7 +148,7 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	if capi.MovedAway(sm) {
 		return ctrl.Result{}, nil // clusterctl removes the finalizer
 	}
-	if sm.DeletionTimestamp == nil && controllerutil.AddFinalizer(sm, v1alpha1.Finalizer) {
+	if sm.DeletionTimestamp == nil && !controllerutil.ContainsFinalizer(sm, v1alpha1.Finalizer) {
 		return r.claim(ctx, sm)
 	}
 	if sm.Status.RemovalUnderWay() != nil {
@@ -175,7 +180,9 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 // claim adds the finalizer. The watch event of that write triggers the next reconcile.
 func (r *Reconciler) claim(ctx context.Context, sm *v1alpha1.ScheduledMachine) (ctrl.Result, error) {
 	s := newScope(sm, r.Now())
-	err := r.Client.Update(ctx, sm.DeepCopy())
+	claimed := sm.DeepCopy()
+	controllerutil.AddFinalizer(claimed, v1alpha1.Finalizer)
+	err := r.Client.Patch(ctx, claimed, client.MergeFromWithOptions(sm, client.MergeFromWithOptimisticLock{}))
 	if !refused(err) {
 		return ctrl.Result{}, err
 	}

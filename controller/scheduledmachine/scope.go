@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -80,29 +79,6 @@ func (f *Fault) Error() string { return f.Message }
 func retry(err error) bool {
 	var fault *Fault
 	return err != nil && !errors.As(err, &fault)
-}
-
-func (r *Reconciler) readSchedule(_ context.Context, s *scope) error {
-	status := &s.sm.Status
-	parsed, err := schedule.Parse(s.sm.Spec.Schedule)
-	r.Metrics.Evaluated(err == nil && parsed.Active(s.now), err)
-	if err != nil {
-		status.InSchedule, status.NextActivation, status.NextCleanup = false, nil, nil
-		return &Fault{Reason: v1alpha1.ReasonInvalidSchedule, Message: err.Error()}
-	}
-	s.schedule = parsed
-	status.InSchedule = parsed.Active(s.now)
-	status.NextActivation = edge(parsed.NextStart(s.now))
-	status.NextCleanup = edge(parsed.NextEnd(s.now))
-	return nil
-}
-
-func edge(t time.Time, ok bool) *metav1.Time {
-	if !ok {
-		return nil
-	}
-	m := metav1.NewTime(t)
-	return &m
 }
 
 // readCluster reads the Cluster that the machine is lent to.
@@ -176,6 +152,9 @@ func (r *Reconciler) readNode(ctx context.Context, s *scope) error {
 	}
 	s.node = node
 	s.sm.Status.NodeRef = &v1alpha1.NodeReference{Name: name, UID: node.UID}
+	if seen != nil { // defaults of the API server; without them the status would always differ
+		s.sm.Status.NodeRef.APIVersion, s.sm.Status.NodeRef.Kind = seen.APIVersion, seen.Kind
+	}
 	s.sm.Status.ProviderID = node.Spec.ProviderID
 	if id := node.Status.NodeInfo.MachineID; id != "" && name != s.sm.Name {
 		s.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: name, MachineID: id}

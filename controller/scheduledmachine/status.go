@@ -18,6 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
+	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // faultRetryInterval is the interval at which a Fault is retried.
@@ -47,11 +48,10 @@ func (r *Reconciler) store(ctx context.Context, s *scope) error {
 	if equality.Semantic.DeepEqual(*s.stored, s.sm.Status) {
 		return nil
 	}
-	status := s.sm.Status.DeepCopy()
-	if err := r.Client.Status().Update(ctx, s.sm); err != nil {
+	if err := status.Patch(ctx, r.Client, s.sm, s.stored); err != nil {
 		return fmt.Errorf("%w: %w", errStoring, err)
 	}
-	s.stored = status
+	s.stored = s.sm.Status.DeepCopy()
 	return nil
 }
 
@@ -79,6 +79,10 @@ func (s *scope) updateStatus() {
 		status.Phase, message = s.phase()
 	}
 	status.Message = message
+	// A definition without nodeRef.kind also drops ready, which would then cost a write per reconcile.
+	if status.NodeRef != nil && status.NodeRef.Kind != "" {
+		status.Ready = status.Phase == v1alpha1.PhaseActive
+	}
 	s.setConditions(message)
 	if status.Message == "" {
 		status.Message = s.condition(v1alpha1.ConditionReady).message
@@ -98,7 +102,7 @@ func (s *scope) reportAPIError(err error) {
 
 func (s *scope) setConditions(message string) {
 	if !s.deleting() { // schedule and taints are no longer evaluated
-		s.set(v1alpha1.ConditionScheduled, s.scheduled())
+		s.setSpecConditions()
 		s.set(v1alpha1.ConditionNodeTainted, s.nodeTainted())
 		s.setTaintConflict()
 	}
@@ -125,7 +129,7 @@ func (s *scope) phase() (v1alpha1.Phase, string) {
 	case s.sm.Status.Reclaim.Holds():
 		return v1alpha1.PhaseDisabled, s.heldMessage()
 	case !s.enabled():
-		return v1alpha1.PhaseDisabled, "spec.schedule.enabled is false"
+		return v1alpha1.PhaseDisabled, s.sm.Spec.DisabledBy() + " is false"
 	}
 	return v1alpha1.PhaseInactive, ""
 }

@@ -8,7 +8,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
-// Request is a call of the controller to an API server. Its String is "update ScheduledMachine/status"
+// Request is a call of the controller to an API server. Its String is "patch ScheduledMachine/status"
 // or "delete Node", for example.
 type Request struct {
 	apiserver.Call

@@ -29,7 +29,7 @@ type Call struct {
 	Patch  []byte
 }
 
-// String returns "delete Node" or "update ScheduledMachine/status", for example.
+// String returns "delete Node" or "patch ScheduledMachine/status", for example.
 func (c Call) String() string {
 	return strings.TrimSuffix(c.Verb+" "+c.Kind.Kind+"/"+c.Subresource, "/")
 }

@@ -9,7 +9,6 @@ import (
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
-	"5spot.finos.org/node-reclaim/controller/ownwrites"
 	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/controller/setup"
 )
@@ -40,19 +39,17 @@ func Product(e Environment) ([]setup.Controller, error) {
 		e.Probe = nil
 	}
 	hosts := hostprobe.Hosts{Live: e.Live, Probe: e.Probe}
-	writes := ownwrites.New(e.Live, e.Now)
-	e.Client = writes.Client(e.Client)
 	removal := &emergency.Reconciler{
 		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2,
 		Events: e.Events, Now: e.Now, PodKillWait: cmp.Or(e.Flags.PodKillWait, podKillWait), Instance: "simulated", Metrics: counted, Hosts: hosts,
 		Suspended: e.Flags.SuspendEject,
 	}
 	ordinary := &scheduledmachine.Reconciler{
-		Client: e.Client, Live: e.Live, Writes: writes, Children: e.Children, Version: capi.V1Beta2, Events: e.Events, Now: e.Now, Metrics: counted,
+		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2, Events: e.Events, Now: e.Now, Metrics: counted,
 		Hosts: hosts, Joins: scheduledmachine.Joins{Limit: cmp.Or(e.Flags.MaxJoins, maxJoins)}, DrainRules: true,
 	}
 	agents := &agentconfig.Reconciler{
-		Client: e.Client, Live: e.Live, Writes: writes, Children: e.Children, Version: capi.V1Beta2,
+		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2,
 		Management: "management", Events: e.Events, Wrap: counted.Reconciler,
 	}
 	return []setup.Controller{removal.Controller(), ordinary.Controller(), agents.Controller()}, nil

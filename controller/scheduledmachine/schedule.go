@@ -1,0 +1,112 @@
+package scheduledmachine
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/schedule"
+	"5spot.finos.org/node-reclaim/controller/spotschedule"
+)
+
+func (s *scope) enabled() bool { return s.sm.Spec.IsEnabled() }
+
+// readSchedule sets whether the schedule is open, and when that changes.
+func (r *Reconciler) readSchedule(ctx context.Context, s *scope) (err error) {
+	status := &s.sm.Status
+	defer func() { r.Metrics.Evaluated(status.InSchedule, err) }()
+	if s.schedule, err = schedule.Parse(s.sm.Spec.Schedule); err != nil {
+		status.InSchedule, status.NextActivation, status.NextCleanup = false, nil, nil
+		return &Fault{Reason: v1alpha1.ReasonInvalidSchedule, Message: err.Error()}
+	}
+	if err := r.readProvider(ctx, s); err != nil {
+		return err
+	}
+	status.InSchedule = s.schedule.Active(s.now)
+	status.NextActivation = edge(s.schedule.NextStart(s.now))
+	status.NextCleanup = edge(s.schedule.NextEnd(s.now))
+	return nil
+}
+
+// readProvider completes a schedule that is a reference. An error of the API server only ends the
+// reconcile if there is nothing to decide on, so that a broken provider does not block a removal.
+func (r *Reconciler) readProvider(ctx context.Context, s *scope) error {
+	answer, err := spotschedule.Resolve(ctx, r.Live, s.sm, s.schedule, s.now)
+	s.schedule, s.sm.Status.SpotSchedule = answer.Schedule, answer.Status
+	switch ref := s.sm.Spec.Schedule; {
+	case !ref.IsReference():
+	case err != nil && answer.Status == nil && s.enabled():
+		return err
+	case err != nil:
+		ctrl.LoggerFrom(ctx).Error(err, "Reading a schedule provider failed; its last answer counts")
+		s.requeueAfter(faultRetryInterval)
+	case answer.Status.Reason == v1alpha1.ReasonProviderCRDNotInstalled, answer.Status.Reason == v1alpha1.ReasonProviderForbidden,
+		!r.Providers.watch(ctx, schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)):
+		s.requeueAfter(faultRetryInterval)
+	default:
+		s.requeueAfter(scheduleCheckInterval) // the watch may stall
+	}
+	return nil
+}
+
+func edge(t time.Time, ok bool) *metav1.Time {
+	if !ok {
+		return nil
+	}
+	return &metav1.Time{Time: t}
+}
+
+// setSpecConditions sets the conditions that follow from the spec and its schedule provider.
+func (s *scope) setSpecConditions() {
+	s.set(v1alpha1.ConditionScheduled, s.scheduled())
+	switch provider := s.sm.Status.SpotSchedule; {
+	case provider == nil || provider.Reason == "":
+		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionSpotScheduleResolved)
+	case provider.Resolved:
+		s.set(v1alpha1.ConditionSpotScheduleResolved, yes(provider.Reason, provider.Message))
+	default:
+		s.set(v1alpha1.ConditionSpotScheduleResolved, no(provider.Reason, provider.Message))
+	}
+	s.setWhileTrue(v1alpha1.ConditionNotActedUpon, s.sm.Spec.Kata != nil, v1alpha1.ReasonKataNotSupported,
+		"spec.kata is not acted upon: no containerd configuration is written to the host. Deliver it with spec.bootstrapSpec, and remove spec.kata")
+	meta.RemoveStatusCondition(&s.sm.Status.Conditions, "ReferencesValid") // of the earlier version in Rust; it would never change
+}
+
+// scheduled returns the condition Scheduled.
+func (s *scope) scheduled() verdict {
+	status := s.sm.Status
+	switch {
+	case s.faultReason() == v1alpha1.ReasonInvalidSchedule:
+		return unknown(v1alpha1.ReasonInvalidSchedule, s.fault.Error())
+	case !s.enabled():
+		return no(v1alpha1.ReasonScheduleDisabled, s.sm.Spec.DisabledBy()+" is false")
+	case status.InSchedule:
+		return yes(v1alpha1.ReasonInSchedule, s.scheduleMessage("In schedule", status.NextCleanup, "Always in schedule"))
+	}
+	return no(v1alpha1.ReasonOutOfSchedule, s.scheduleMessage("Out of schedule", status.NextActivation, "Out of schedule; the schedule does not open again"))
+}
+
+// scheduleMessage returns the state of the schedule, until when it lasts, and what decides it.
+func (s *scope) scheduleMessage(state string, until *metav1.Time, endless string) string {
+	var provider string
+	if answer := s.sm.Status.SpotSchedule; answer != nil {
+		provider = answer.Message
+	}
+	switch {
+	case until != nil:
+		state += " until " + until.UTC().Format(time.RFC3339)
+	case provider == "":
+		state = endless
+	}
+	if entry := s.schedule.Excepted(s.now); entry != "" {
+		state += ", because spec.schedule.except lists " + entry
+	}
+	return strings.Join(slices.DeleteFunc([]string{state, provider, s.schedule.Warning()}, func(text string) bool { return text == "" }), ". ")
+}

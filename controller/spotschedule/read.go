@@ -1,0 +1,173 @@
+// Package spotschedule resolves spec.schedule if it refers to a schedule provider: an object of the
+// group spotschedules.5spot.finos.org in the same namespace. Providers are only read.
+//
+// The answer of a provider is its status.active. TimeBasedSpotSchedule and CapitalMarketsSchedule
+// are evaluated from their specs instead, because their status stops changing when their own
+// controllers are removed. While a provider has no answer, its last one counts.
+package spotschedule
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/schedule"
+)
+
+// Group is the API group of all schedule providers.
+const Group = "spotschedules.5spot.finos.org"
+
+const (
+	// readTimeout limits how long a provider, for example its conversion webhook, can block a worker.
+	readTimeout = 10 * time.Second
+	// overdueDelay is how long after the change that a provider announced it is reported as overdue.
+	overdueDelay = 5 * time.Minute
+)
+
+// Answer is what is known about the schedule of a ScheduledMachine.
+type Answer struct {
+	// Schedule includes except and openUntil. For a provider that only has a status, it assumes no
+	// other change than the announced one.
+	Schedule schedule.Schedule
+	// Status is the new status.spotSchedule. It is nil if spec.schedule is not a reference.
+	Status *v1alpha1.SpotScheduleStatus
+}
+
+// Read returns the schedule of a ScheduledMachine in any form. An error is that of schedule.Parse
+// or Resolve.
+func Read(ctx context.Context, from client.Reader, sm *v1alpha1.ScheduledMachine, now time.Time) (Answer, error) {
+	own, err := schedule.Parse(sm.Spec.Schedule)
+	if err != nil {
+		return Answer{}, err
+	}
+	return Resolve(ctx, from, sm, own, now)
+}
+
+// +kubebuilder:rbac:groups=spotschedules.5spot.finos.org,resources=*,verbs=get;list;watch
+
+// Resolve adds the provider's answer to own, the parsed spec.schedule. An error is a temporary one
+// of the API server; the Answer is then the last one.
+func Resolve(ctx context.Context, from client.Reader, sm *v1alpha1.ScheduledMachine, own schedule.Schedule, now time.Time) (Answer, error) {
+	ref := sm.Spec.Schedule
+	if !ref.IsReference() {
+		return Answer{Schedule: own}, nil
+	}
+	r := reading{own: own, now: now, name: ref.Kind + " " + ref.Name, last: ptr.Deref(sm.Status.SpotSchedule.DeepCopy(), v1alpha1.SpotScheduleStatus{})}
+	provider := &unstructured.Unstructured{}
+	provider.SetGroupVersionKind(kindOf(ref))
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	switch err := from.Get(ctx, client.ObjectKey{Namespace: sm.Namespace, Name: ref.Name}, provider); {
+	case meta.IsNoMatchError(err), apierrors.IsNotFound(err) && apierrors.IsUnexpectedServerError(err): // the latter after its removal
+		return r.unresolved(v1alpha1.ReasonProviderCRDNotInstalled, "is of a kind that "+ref.APIVersion+" does not have in this cluster; "+
+			"install its CustomResourceDefinition or correct spec.schedule"), nil
+	case apierrors.IsNotFound(err):
+		return r.unresolved(v1alpha1.ReasonProviderNotFound, "does not exist in namespace "+sm.Namespace+"; create it or correct spec.schedule.name"), nil
+	case apierrors.IsForbidden(err):
+		return r.unresolved(v1alpha1.ReasonProviderForbidden, "may not be read; grant get, list and watch on the group "+Group), nil
+	case err != nil:
+		return Answer{Schedule: r.lastSchedule(), Status: sm.Status.SpotSchedule}, fmt.Errorf("reading %s: %w", r.name, err)
+	case ref.APIVersion == Group+"/v1alpha1" && (ref.Kind == "TimeBasedSpotSchedule" || ref.Kind == "CapitalMarketsSchedule"):
+		return r.fromSpec(provider), nil
+	}
+	return r.fromStatus(provider), nil
+}
+
+func kindOf(ref v1alpha1.Schedule) schema.GroupVersionKind {
+	return schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)
+}
+
+// reading is one evaluation of a provider for one ScheduledMachine.
+type reading struct {
+	own  schedule.Schedule
+	last v1alpha1.SpotScheduleStatus
+	name string
+	now  time.Time
+}
+
+func (r reading) fromSpec(provider *unstructured.Unstructured) Answer {
+	var spec schedule.Sessions
+	var whole schedule.Schedule
+	data, err := json.Marshal(provider.Object["spec"])
+	if err == nil {
+		err = json.Unmarshal(data, &spec)
+	}
+	if err == nil {
+		whole, err = r.own.WithSessions(spec)
+	}
+	if err != nil {
+		return r.unresolved(v1alpha1.ReasonProviderInvalid, "is invalid: "+reclaim.CleanReason(err.Error()))
+	}
+	return Answer{Schedule: whole, Status: r.resolved(whole.InSession(r.now), new(provider.GetGeneration()))}
+}
+
+func (r reading) fromStatus(provider *unstructured.Unstructured) Answer {
+	status, _ := provider.Object["status"].(map[string]any)
+	active, ok := status["active"].(bool)
+	if !ok {
+		return r.unresolved(v1alpha1.ReasonStatusActiveMissing, "has no status.active that is true or false; check its controller")
+	}
+	conditions, _ := status["conditions"].([]any)
+	for _, condition := range conditions {
+		if c, _ := condition.(map[string]any); c["type"] == "Ready" && c["status"] != "True" {
+			return r.unresolved(v1alpha1.ReasonProviderNotReady, "has a condition Ready that is not True; check its controller")
+		}
+	}
+	answer := Answer{Schedule: r.own.WithAnswer(active, time.Time{}), Status: r.resolved(active, nil)}
+	if generation, ok := status["observedGeneration"].(int64); ok {
+		answer.Status.ProviderGeneration = &generation
+	}
+	text, _ := status["nextTransitionTime"].(string)
+	change, err := time.Parse(time.RFC3339, text)
+	change = change.UTC().Truncate(time.Second)
+	switch {
+	case err != nil:
+	case change.After(r.now):
+		answer.Schedule = r.own.WithAnswer(active, change)
+	case r.now.Sub(change) >= overdueDelay:
+		answer.Status.Message += ", although it announced a change for " + change.Format(time.RFC3339) + "; check its controller"
+	}
+	return answer
+}
+
+func (r reading) resolved(active bool, generation *int64) *v1alpha1.SpotScheduleStatus {
+	since := r.last.LastTransitionTime
+	if !ptr.Equal(r.last.Active, &active) {
+		since = &metav1.Time{Time: r.now.Truncate(time.Second)}
+	}
+	return &v1alpha1.SpotScheduleStatus{
+		Resolved: true, Active: &active, Reason: v1alpha1.ReasonResolved, Message: r.name + " is " + describe(active),
+		ProviderGeneration: generation, LastTransitionTime: since,
+	}
+}
+
+func (r reading) unresolved(reason, cause string) Answer {
+	status, consequence := r.last, "Without an answer it counts as not active"
+	if status.Active != nil {
+		consequence = "The last answer counts: " + describe(*status.Active)
+	}
+	status.Resolved, status.Reason, status.Message = false, reason, r.name+" "+cause+". "+consequence
+	return Answer{Schedule: r.lastSchedule(), Status: &status}
+}
+
+func (r reading) lastSchedule() schedule.Schedule {
+	return r.own.WithAnswer(ptr.Deref(r.last.Active, false), time.Time{})
+}
+
+func describe(active bool) string {
+	if active {
+		return "active"
+	}
+	return "not active"
+}
