@@ -108,7 +108,7 @@ func (f *faults) Deliver(server *apiserver.Server, call apiserver.Call) replica.
 		d.Refused = apierrors.NewInternalError(errors.New("etcdserver: request timed out"))
 	case chance < rates.Calls:
 		d.Lost = errReset
-	case chance < rates.Calls+rates.Conflicts && call.Verb == "update":
+	case chance < rates.Calls+rates.Conflicts && call.Subresource == "status":
 		d.Refused = apierrors.NewConflict(schema.GroupResource{Resource: call.Kind.Kind}, call.Key.Name, errors.New("the object has been modified"))
 	}
 	return d

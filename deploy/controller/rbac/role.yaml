@@ -92,3 +92,11 @@ rules:
   - delete
   - get
   - patch
+- apiGroups:
+  - spotschedules.5spot.finos.org
+  resources:
+  - '*'
+  verbs:
+  - get
+  - list
+  - watch

@@ -155,6 +155,9 @@ func Writes(c client.WithWatch, around func(write string, run func() error) erro
 		Delete: func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.DeleteOption) error {
 			return try("delete", o, func() error { return c.Delete(ctx, o, options...) })
 		},
+		SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, patch client.Patch, options ...client.SubResourcePatchOption) error {
+			return try("patch "+sub, o, func() error { return c.SubResource(sub).Patch(ctx, o, patch, options...) })
+		},
 		SubResourceUpdate: func(ctx context.Context, c client.Client, sub string, o client.Object, options ...client.SubResourceUpdateOption) error {
 			return try("update "+sub, o, func() error { return c.SubResource(sub).Update(ctx, o, options...) })
 		},
