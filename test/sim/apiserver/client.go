@@ -1,14 +1,17 @@
 package apiserver
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"strings"
 	"sync"
 
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -57,19 +60,22 @@ func (d *Direct) Do(_ context.Context, _ Call, run func() (any, error)) (any, er
 type Client struct {
 	server    *Server
 	transport Transport
+	indexed   bool
 }
 
 var _ client.Client = &Client{}
 
 // NewClient returns a Client.
-func NewClient(server *Server, transport Transport) *Client { return &Client{server, transport} }
+func NewClient(server *Server, transport Transport) *Client {
+	return &Client{server: server, transport: transport}
+}
 
 func (c *Client) do(ctx context.Context, call Call, object client.Object, run func(Call) (client.Object, error)) error {
 	kind, err := kindOf(object, c.server.Scheme)
 	if err != nil {
 		return err
 	}
-	call.Kind, call.Key = kind, client.ObjectKeyFromObject(object)
+	call.Kind, call.Key = kind, cmp.Or(call.Key, client.ObjectKeyFromObject(object))
 	answer, err := c.transport.Do(ctx, call, func() (any, error) { return run(call) })
 	if err != nil {
 		return err
@@ -82,9 +88,7 @@ func (c *Client) do(ctx context.Context, call Call, object client.Object, run fu
 
 // Get implements client.Reader.
 func (c *Client) Get(ctx context.Context, key types.NamespacedName, object client.Object, _ ...client.GetOption) error {
-	object.SetNamespace(key.Namespace)
-	object.SetName(key.Name)
-	return c.do(ctx, Call{Verb: "get"}, object, func(call Call) (client.Object, error) {
+	return c.do(ctx, Call{Verb: "get", Key: key}, object, func(call Call) (client.Object, error) {
 		found := c.server.Tables.Get(call.Kind, key)
 		if found == nil {
 			return nil, notFound(call.Kind, key.Name)
@@ -99,6 +103,9 @@ func (c *Client) List(ctx context.Context, list client.ObjectList, opts ...clien
 	if err != nil {
 		return err
 	}
+	if err := selectable(kind, (&client.ListOptions{}).ApplyOptions(opts)); err != nil && !c.indexed {
+		return err
+	}
 	all, err := c.transport.Do(ctx, Call{Verb: "list", Kind: kind}, func() (any, error) { return c.server.Tables.All(kind), nil })
 	if err != nil {
 		return err
@@ -109,7 +116,7 @@ func (c *Client) List(ctx context.Context, list client.ObjectList, opts ...clien
 // Create implements client.Writer.
 func (c *Client) Create(ctx context.Context, object client.Object, _ ...client.CreateOption) error {
 	sent := object.DeepCopyObject().(client.Object)
-	return c.do(ctx, Call{Verb: "create", Object: sent}, object, func(Call) (client.Object, error) { return c.server.Create(sent) })
+	return c.do(ctx, Call{Verb: "create", Object: sent}, object, func(call Call) (client.Object, error) { return c.server.post(call.Kind, sent) })
 }
 
 // Update implements client.Writer.
@@ -146,30 +153,16 @@ func (c *Client) patch(ctx context.Context, object client.Object, patch client.P
 	})
 }
 
-// named is what every apply configuration of a namespaced or cluster-scoped object has.
-type named interface {
-	GetName() *string
-	GetNamespace() *string
-	GetKind() *string
-}
-
 // Apply implements client.Writer.
 func (c *Client) Apply(ctx context.Context, configuration runtime.ApplyConfiguration, opts ...client.ApplyOption) error {
-	options := &client.ApplyOptions{}
-	options.ApplyOptions(opts)
 	data, err := json.Marshal(configuration)
-	if err != nil {
+	wanted := &unstructured.Unstructured{}
+	if err := errors.Join(err, wanted.UnmarshalJSON(data)); err != nil {
 		return err
 	}
-	call := Call{Verb: "patch", Patch: data}
-	if object, ok := configuration.(named); ok {
-		call.Kind.Kind, call.Key.Name = *object.GetKind(), *object.GetName()
-		if namespace := object.GetNamespace(); namespace != nil {
-			call.Key.Namespace = *namespace
-		}
-	}
-	_, err = c.transport.Do(ctx, call, func() (any, error) { return nil, c.server.Apply(configuration, options.FieldManager) })
-	return err
+	return c.do(ctx, Call{Verb: "patch", Patch: data}, wanted, func(Call) (client.Object, error) {
+		return nil, c.server.apply(wanted, (&client.ApplyOptions{}).ApplyOptions(opts))
+	})
 }
 
 // DeleteAllOf is not served.

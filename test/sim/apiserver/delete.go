@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"cmp"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -50,7 +51,8 @@ func preconditions(key types.NamespacedName, options *client.DeleteOptions) clie
 	return wanted
 }
 
-// shorten sets a pod's grace period. A later delete may only shorten it.
+// shorten sets a pod's grace period, which ends at its deletionTimestamp. A later
+// delete may only shorten it.
 func shorten(pod *corev1.Pod, options *client.DeleteOptions) {
 	grace := int64(podGrace)
 	if pod.Spec.TerminationGracePeriodSeconds != nil {
@@ -59,10 +61,11 @@ func shorten(pod *corev1.Pod, options *client.DeleteOptions) {
 	if options.GracePeriodSeconds != nil {
 		grace = *options.GracePeriodSeconds
 	}
-	if pod.Spec.NodeName == "" {
+	if pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		grace = 0
 	}
 	if before := pod.DeletionGracePeriodSeconds; before == nil || grace < *before {
+		pod.DeletionTimestamp.Time = pod.DeletionTimestamp.Add(time.Duration(grace-*cmp.Or(before, new(int64))) * time.Second)
 		pod.DeletionGracePeriodSeconds = &grace
 	}
 }

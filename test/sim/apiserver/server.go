@@ -1,8 +1,10 @@
 package apiserver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"strconv"
 	"time"
 
@@ -46,8 +48,8 @@ type Server struct {
 	version int64
 	// created numbers UIDs. Unlike version, a restore does not set it back.
 	created int
-	// applied are the fields that each field manager applied last, by the object's UID.
-	applied map[types.UID]map[string]map[string]any
+	// applied are the fields that each field manager applied last.
+	applied map[applier]claims
 }
 
 // NewScheme returns a scheme with the kinds that the product has types for.
@@ -60,10 +62,10 @@ func NewScheme() *runtime.Scheme {
 
 // New returns an empty Server. It calls changed after every write that had an effect.
 func New(scheme *runtime.Scheme, now func() time.Time, changed func(Change)) *Server {
-	return &Server{Tables: NewTables(), Scheme: scheme, now: now, changed: changed, applied: map[types.UID]map[string]map[string]any{}}
+	return &Server{Tables: NewTables(), Scheme: scheme, now: now, changed: changed, applied: map[applier]claims{}}
 }
 
-// Create stores a new object and returns it as stored.
+// Create stores a new object, with its status, and returns it as stored.
 func (s *Server) Create(object client.Object) (client.Object, error) {
 	kind, err := kindOf(object, s.Scheme)
 	if err != nil {
@@ -80,10 +82,11 @@ func (s *Server) Create(object client.Object) (client.Object, error) {
 		return nil, err
 	}
 	s.created++
-	created.SetUID(types.UID(fmt.Sprintf("%s-%d", object.GetName(), s.created)))
-	created.SetCreationTimestamp(metav1.NewTime(s.now().Truncate(time.Second)))
-	created.SetDeletionTimestamp(nil)
-	created.SetGeneration(1)
+	created.SetUID(cmp.Or(created.GetUID(), types.UID(fmt.Sprintf("%s-%d", object.GetName(), s.created))))
+	created.SetCreationTimestamp(cmp.Or(created.GetCreationTimestamp(), metav1.NewTime(s.now().Truncate(time.Second))))
+	if custom(kind) {
+		created.SetGeneration(max(1, created.GetGeneration()))
+	}
 	return s.store(kind, nil, created), nil
 }
 
@@ -99,6 +102,9 @@ func (s *Server) Update(object client.Object, status bool) (client.Object, error
 		return nil, notFound(kind, object.GetName())
 	}
 	if err := s.comparable(kind, current, object); err != nil {
+		return nil, err
+	}
+	if err := validate(kind, current, object); err != nil {
 		return nil, err
 	}
 	wanted, err := s.normalize(object)
@@ -146,10 +152,11 @@ func (s *Server) comparable(kind schema.GroupKind, current, object client.Object
 func (s *Server) store(kind schema.GroupKind, current, next client.Object) client.Object {
 	if current != nil {
 		next.SetResourceVersion(current.GetResourceVersion())
-		if equality.Semantic.DeepEqual(current, next) {
+		if equal(current, next) {
 			return current
 		}
-		if !equality.Semantic.DeepEqual(field(current, "Spec"), field(next, "Spec")) {
+		deleted := current.GetDeletionTimestamp() == nil && next.GetDeletionTimestamp() != nil
+		if custom(kind) && (deleted || !equal(field(current, "Spec"), field(next, "Spec"))) {
 			next.SetGeneration(current.GetGeneration() + 1)
 		}
 	}
@@ -157,7 +164,6 @@ func (s *Server) store(kind schema.GroupKind, current, next client.Object) clien
 	next.SetResourceVersion(strconv.FormatInt(s.version, 10))
 	if next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0 && !waitsForKubelet(next) {
 		s.Tables.Remove(kind, client.ObjectKeyFromObject(next))
-		delete(s.applied, next.GetUID())
 		s.changed(Change{Kind: kind, Old: next})
 		return next
 	}
@@ -165,3 +171,6 @@ func (s *Server) store(kind schema.GroupKind, current, next client.Object) clien
 	s.changed(Change{Kind: kind, Old: current, New: next})
 	return next
 }
+
+// equal tries the cheaper comparison first.
+func equal(a, b any) bool { return reflect.DeepEqual(a, b) || equality.Semantic.DeepEqual(a, b) }
