@@ -25,6 +25,7 @@ type agent struct {
 	spared []string
 	// matched is the entry of a request that is not stored yet.
 	matched  string
+	state    *reclaim.AgentState
 	updating bool
 }
 
@@ -83,9 +84,25 @@ func (a *agent) arm() {
 	}
 	a.installed, a.armed, a.entries = true, true, entries
 	a.h.Note("agent: armed")
-	state, _ := json.Marshal(reclaim.AgentState{State: reclaim.StateArmed, ConfigHash: config.Hash(), AlreadyRunning: a.spared}) // strings alone
-	a.annotate(map[string]string{reclaim.AnnotationAgentState: string(state)})
+	a.state = &reclaim.AgentState{State: reclaim.StateArmed, ConfigHash: config.Hash(), AlreadyRunning: slices.Clone(a.spared)}
+	a.report(a.state)
 	a.wake()
+}
+
+// report writes a state, and renews it as long as it is the agent's.
+func (a *agent) report(state *reclaim.AgentState) {
+	h := a.h
+	if !a.armed || a.state != state {
+		return
+	}
+	if h.Renews {
+		state.RenewedAt = time.Now().UTC().Format(time.RFC3339)
+		h.during(reclaim.RenewInterval, func() { a.report(state) })
+	}
+	if h.online() && !h.w.faults.childAway {
+		encoded, _ := json.Marshal(state) // strings alone
+		a.annotate(map[string]string{reclaim.AnnotationAgentState: string(encoded)})
+	}
 }
 
 // request requests the Node's removal until that is stored.

@@ -36,6 +36,7 @@ const (
 	NoRegistration Defect = "the kubelet cannot register its Node"
 	NotReady       Defect = "the kubelet reports NotReady"
 	PodsStuck      Defect = "the kubelet does not end pods"
+	NoGuard        Defect = "a join installs no guard, as with a released controller"
 	Kept           Defect = "/etc/5spot/keep exists"
 )
 
@@ -47,6 +48,9 @@ type Host struct {
 	Hostname string
 	// Capacity is how many pods the scheduler keeps on its Node. The default is 3.
 	Capacity int
+	// Renews has an armed agent renew its state, which a released agent does not. The default is true
+	// unless the World has an Observer.
+	Renews bool
 
 	w       *World
 	address string
@@ -81,7 +85,7 @@ func (w *World) Host(name string) *Host {
 		return h
 	}
 	h := &Host{
-		Name: name, Hostname: name + "-host", Capacity: 3,
+		Name: name, Hostname: name + "-host", Capacity: 3, Renews: w.options.Observer == nil,
 		w: w, address: name, nodeName: name, node: w.Node(name), power: on, booted: time.Now().Add(-24 * time.Hour),
 		defects: map[Defect]bool{}, programs: map[string]bool{}, containers: map[types.UID]bool{},
 	}
@@ -107,6 +111,7 @@ func (h *Host) update(change func()) {
 	if was != "" && was != h.reports {
 		h.w.scheduler.watch(was)
 	}
+	h.wakeGuard()
 	h.check()
 }
 
@@ -136,11 +141,12 @@ func (h *Host) PowerOn() {
 		return
 	}
 	h.act("host: on", func() {
-		if h.power == off {
+		was := h.power
+		h.power, h.session = on, h.session+1
+		if was == off {
 			h.booted = time.Now()
+			h.guardBoot()
 		}
-		h.power = on
-		h.session++
 		h.reconnect()
 	})
 }

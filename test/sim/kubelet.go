@@ -23,6 +23,10 @@ type k0s struct {
 	machine    string
 	config     *unstructured.Unstructured
 	providerID string
+	// guard is nil if the join has installed none.
+	guard *guard
+	// mounts are the claims of the containers that were started.
+	mounts map[types.UID]string
 	// credential is false when the join token had expired: the kubelet then never registers.
 	credential bool
 	// running is true while the kubelet runs and has registered. stopped lasts until the next boot.
@@ -62,6 +66,7 @@ func (k *k0s) report() {
 		h.w.setReady(h.nodeName, corev1.ConditionTrue)
 	}
 	k.running = true
+	k.reportVolumes()
 	for _, uid := range slices.Sorted(maps.Keys(h.containers)) {
 		k.sync(uid)
 	}
@@ -131,16 +136,60 @@ func (k *k0s) sync(uid types.UID) {
 	switch h := k.h; {
 	case !k.running || !k.connected():
 	case !k.wanted(uid) && h.containers[uid]:
-		h.during(h.w.between(2*time.Second, 3*time.Second, string(uid)), func() { k.end(uid) })
+		h.during(h.w.between(2*time.Second, 3*time.Second, string(uid)), func() { h.during(k.stall(), func() { k.end(uid) }) })
 	case !k.wanted(uid) && k.pod(uid) != nil:
 		h.during(10*time.Millisecond, func() { k.end(uid) })
 	case k.wanted(uid) && !h.containers[uid]:
 		h.during(time.Second, func() {
 			if h.k0s == k && k.running && k.wanted(uid) {
-				h.containers[uid] = true
+				k.run(k.pod(uid))
 			}
 		})
 	}
+}
+
+// stall is how much longer a kubelet before 1.37 needs for a pod once its Node is gone.
+func (k *k0s) stall() time.Duration {
+	if version := text(k.config, "spec", "version"); k.h.node == nil && version != "" && version < "v1.37" {
+		return 10 * time.Second
+	}
+	return 0
+}
+
+func (k *k0s) run(pod *corev1.Pod) {
+	k.h.containers[pod.UID] = true
+	for _, volume := range pod.Spec.Volumes {
+		if claim := volume.PersistentVolumeClaim; claim != nil {
+			k.mounts[pod.UID] = claim.ClaimName
+			k.reportVolumes()
+		}
+	}
+	if pod.Status.Phase != corev1.PodRunning {
+		k.setPhase(pod, corev1.PodRunning)
+	}
+}
+
+func (k *k0s) setPhase(pod *corev1.Pod, phase corev1.PodPhase) {
+	k.h.w.child.Mutate(podKind(), client.ObjectKeyFromObject(pod), func(o client.Object) { o.(*corev1.Pod).Status.Phase = phase })
+}
+
+// reportVolumes updates volumesInUse with the next status, which the kubelet sends every ten seconds.
+func (k *k0s) reportVolumes() {
+	const interval = 10 * time.Second
+	if len(k.mounts) == 0 {
+		return
+	}
+	k.h.during(time.Until(time.Now().Truncate(interval).Add(interval)), func() {
+		var used []corev1.UniqueVolumeName
+		for uid, claim := range k.mounts {
+			if k.h.containers[uid] {
+				used = append(used, corev1.UniqueVolumeName("kubernetes.io/csi/"+claim))
+			}
+		}
+		if slices.Sort(used); k.connected() {
+			k.h.w.editNode(k.h.nodeName, func(node *corev1.Node) { node.Status.VolumesInUse = used })
+		}
+	})
 }
 
 func (k *k0s) end(uid types.UID) {
@@ -149,12 +198,13 @@ func (k *k0s) end(uid types.UID) {
 		return
 	}
 	delete(h.containers, uid)
+	k.reportVolumes()
 	pod := k.pod(uid)
 	if pod == nil || pod.DeletionTimestamp == nil || !k.connected() {
 		return
 	}
 	if len(pod.Finalizers) > 0 {
-		h.w.child.Mutate(podKind(), client.ObjectKeyFromObject(pod), func(o client.Object) { o.(*corev1.Pod).Status.Phase = corev1.PodFailed })
+		k.setPhase(pod, corev1.PodFailed)
 	}
 	h.w.removePod(pod)
 }

@@ -81,13 +81,13 @@ func TestPlantedFault_NodeDeletedBeforeTheRecordIsStored(t *testing.T) {
 	require.Regexp(t, `(?s)owner: starts idea.*agent: requests.*5spot: removes Node.*VIOLATED`, violated(t, o)[sim.RuleRecord])
 }
 
-// lagging learns of a hold a minute late.
+// lagging learns of a hold ten seconds late.
 type lagging struct{ client.Client }
 
 func (c lagging) Get(ctx context.Context, key types.NamespacedName, into client.Object, opts ...client.GetOption) error {
 	err := c.Client.Get(ctx, key, into, opts...)
 	sm, ok := into.(*v1alpha1.ScheduledMachine)
-	if err == nil && ok && sm.Status.Reclaim.Holds() && time.Since(sm.Status.Reclaim.ObservedAt.Time) < time.Minute {
+	if err == nil && ok && sm.Status.Reclaim.Holds() && time.Since(sm.Status.Reclaim.ObservedAt.Time) < 10*time.Second {
 		sm.ResourceVersion, sm.Status.Reclaim, sm.Spec.Schedule.Enabled = "older", nil, new(true)
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -20,10 +21,13 @@ func (h *Host) answers() bool {
 	return h != nil && h.On() && !h.has(NoNetwork) && !h.has(NoSSH) && time.Since(h.booted) >= 15*time.Second
 }
 
-// probe is how the controller checks whether a host answers. A silent one takes it a second. It is
-// called by reconciles, while the simulation stands still.
+// probe is how the controller checks whether a host's SSH server or kubelet answers. A silent host
+// takes it a second. It is called by reconciles, while the simulation stands still.
 func (w *World) probe(ctx context.Context, address string) bool {
-	name, _, _ := net.SplitHostPort(address)
+	name, port, _ := net.SplitHostPort(address)
+	if h := w.byAddress[name]; port == "10250" && h != nil && h.On() && !h.has(NoNetwork) {
+		return h.k0s != nil && h.k0s.credential && !h.k0s.stopped
+	}
 	if w.byAddress[name].answers() {
 		return true
 	}
@@ -80,7 +84,7 @@ func (k *k0smotron) join(h *Host, machine *unstructured.Unstructured) {
 			failed(fmt.Sprintf("Process exited with status %d", status))
 		case h.k0s == nil:
 			install()
-		case !asksHost(config) || h.k0s.machine != name:
+		case !asksHost(config):
 			failed("Init already exists: /etc/systemd/system/k0sworker.service")
 		default:
 			h.Note("host: resets a left-over k0s")
@@ -103,6 +107,8 @@ func (h *Host) refusal(config *unstructured.Unstructured) int {
 		return hostscripts.StatusKept
 	case sm != nil && slices.ContainsFunc(sm.Spec.KillIfCommands, h.Runs):
 		return hostscripts.StatusProgramRuns
+	case h.k0s != nil && h.k0s.machine != config.GetName():
+		return hostscripts.StatusUnchecked
 	}
 	return 0
 }
@@ -130,7 +136,10 @@ func (k *k0smotron) install(h *Host, machine, config *unstructured.Unstructured)
 	h.Note("k0smotron: k0s installed and started")
 	h.k0s = &k0s{
 		h: h, machine: name, config: config, providerID: "remote-machine://" + h.address + ":22",
-		credential: time.Since(machine.GetCreationTimestamp().Time) < tokenLife,
+		credential: time.Since(machine.GetCreationTimestamp().Time) < tokenLife, mounts: map[types.UID]string{},
+	}
+	if installsGuard(config) && !h.has(NoGuard) {
+		h.k0s.guard = &guard{}
 	}
 	if h.nodeName = name; flag(config, "spec", "useSystemHostname") {
 		h.nodeName = h.Hostname
@@ -161,10 +170,7 @@ func (k *k0smotron) cleanUp(remote *unstructured.Unstructured) {
 				finished("no k0s of this Machine")
 				return
 			}
-			h.k0s.running, h.k0s.stopped = false, true // from now on only the reset ends containers
-			if killsPods(remote) {
-				clear(h.containers)
-			}
+			h.k0s.stop(killsPods(remote))
 			k.command(h, 2*time.Second+time.Duration(len(h.containers))*170*time.Millisecond, func() {
 				h.reset()
 				finished("done")
