@@ -2,7 +2,6 @@ package capi
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -120,12 +119,14 @@ func SSHAddress(infrastructure *unstructured.Unstructured) (host string, port in
 	return host, int(cmp.Or(number, defaultSSHPort)), ok
 }
 
-// addJoinCommand adds the files of the host check after the user's files, and its command before
-// the user's commands.
+// addJoinCommand adds the files of the host check after the user's files, its command before
+// the user's commands, and the kubelet's flags.
 func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
 	spec := bootstrap.Object["spec"].(map[string]any)
+	join := joinOf(sm, spec)
+	addKubeletFlags(spec, join)
 	var files []any
-	for _, file := range hostscripts.JoinFiles(sm.Name, sm.Spec.KillIfCommands, pathsOf(spec)) {
+	for _, file := range hostscripts.JoinFiles(join) {
 		files = append(files, map[string]any{"path": file.Path, "content": file.Content, "permissions": file.Permissions})
 	}
 	commands := "preK0sCommands"
@@ -138,22 +139,6 @@ func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstr
 	if users, ok := listOf(spec, commands); ok {
 		spec[commands] = slices.Concat([]any{hostscripts.JoinCommand}, users)
 	}
-}
-
-// pathsOf returns the paths of the files that k0smotron writes for the user. With a workingDir, the
-// join token is one of them.
-func pathsOf(bootstrapSpec map[string]any) []string {
-	var paths []string
-	files, _ := listOf(bootstrapSpec, "files")
-	for _, file := range files {
-		if name, _, _ := unstructured.NestedString(map[string]any{"file": file}, "file", "path"); name != "" {
-			paths = append(paths, name)
-		}
-	}
-	if directory, _ := bootstrapSpec["workingDir"].(string); directory != "" {
-		paths = append(paths, path.Join(directory, "k0s.token"))
-	}
-	return paths
 }
 
 func addCleanUpCommands(sm *v1alpha1.ScheduledMachine, remoteMachine *unstructured.Unstructured) {

@@ -41,14 +41,43 @@ func TestBootstrap_RunsTheJoinCommandFirst(t *testing.T) {
 		spec := bootstrap.Object["spec"].(map[string]any)
 		require.Equal(t, []any{hostscripts.JoinCommand, "mine"}, spec[field])
 		files := spec["files"].([]any)
-		require.Len(t, files, 4)
 		require.Equal(t, map[string]any{"path": "/var/lib/k0s/images/a.tar", "content": "x"}, files[0])
 		require.Equal(t, map[string]any{"path": "/run/5spot-join/data", "permissions": "0700", "content": `machine ws-1
+token /etc/k0s.token
 file /var/lib/k0s/images/a.tar
+uploaded /etc/k0smotron/k0s_install.sh
+uploaded /etc/haproxy/certs/ca.crt
+uploaded /etc/haproxy/certs/server.crt
+uploaded /etc/haproxy/certs/server.key
+uploaded /var/lib/k0s/images/a.tar
+created /usr/local/bin/k0s
+priority idle
 command $(id)
 argv '; touch /pwned; '
 argv $(id)
-`}, files[3])
+`}, files[len(files)-1])
+	}
+}
+
+func TestBootstrap_MergesKubeletFlags(t *testing.T) {
+	const (
+		slice  = hostscripts.CgroupFlags
+		memory = "memory=" + hostscripts.ReservedMemory
+	)
+	for _, test := range []struct{ args, priority, reserve, want string }{
+		{``, "", "", slice + " --system-reserved=" + memory},
+		{``, "Normal", "8Gi", "--system-reserved=" + memory},
+		{`,"--kubelet-extra-args='--v=2 --a=b'"," --kubelet-extra-args \"--c=d\" "`, "Idle", "0%", slice + " --v=2 --a=b --c=d"},
+		{`,"--kubelet-extra-args","--v=2"`, "", "0", slice + " --v=2"},
+		{`,"--kubelet-extra-args=--cgroup-root=/k0s.slice"`, "", "", "--cgroup-root=/k0s.slice --system-reserved=" + memory},
+		{`,"--kubelet-extra-args=--system-reserved=memory=1Gi"`, "Normal", "", "--system-reserved=" + memory + ",memory=1Gi"},
+		{`,"--kubelet-extra-args=--system-reserved=cpu=$(cat n) --v=2"`, "Normal", "10%", "--system-reserved=cpu=$(cat n)," + memory + " --v=2"},
+	} {
+		sm := lent(t, "v1beta2", `{"args":["--debug"`+test.args+`]}`, remoteMachine)
+		sm.Spec.KillIfCommands, sm.Spec.HostPriority, sm.Spec.MemoryReserve = nil, v1alpha1.HostPriority(test.priority), test.reserve
+		bootstrap, err := Bootstrap(sm)
+		require.NoError(t, err)
+		require.Equal(t, []any{"--debug", `--kubelet-extra-args="` + test.want + `"`}, bootstrap.Object["spec"].(map[string]any)["args"])
 	}
 }
 
@@ -107,9 +136,9 @@ func TestTemplateHash_ExcludesHostScripts(t *testing.T) {
 }
 
 func TestBootstrap_KeepsFieldsOfInvalidType(t *testing.T) {
-	bootstrap, err := Bootstrap(lent(t, "v1beta2", `{"files":"x","preK0sCommands":7}`, remoteMachine))
+	bootstrap, err := Bootstrap(lent(t, "v1beta2", `{"args":true,"files":"x","preK0sCommands":7}`, remoteMachine))
 	require.NoError(t, err)
-	require.Equal(t, map[string]any{"files": "x", "preK0sCommands": int64(7)}, bootstrap.Object["spec"])
+	require.Equal(t, map[string]any{"args": true, "files": "x", "preK0sCommands": int64(7)}, bootstrap.Object["spec"])
 }
 
 func TestJoinRefusal(t *testing.T) {

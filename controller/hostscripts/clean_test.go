@@ -28,11 +28,12 @@ RestartSec=10
 // lentGroups returns cgroups of the child cluster's pods, ownersGroups those of the owner's
 // clusters and containers.
 func lentGroups() []string {
-	return []string{"kubepods", "kubepods.slice", "lent/kubepods", "lent.slice/lent-kubepods.slice"}
+	return []string{"lent/kubepods", "lent.slice/lent-kubepods.slice"}
 }
 
 func ownersGroups() []string {
 	return []string{
+		"kubepods", "kubepods.slice", // k3s
 		"system.slice/docker-0123.scope/kubelet.slice/kubelet-kubepods.slice", // kind
 		"docker/0123/kubelet/kubepods",                                        // kind, docker's cgroupfs driver
 		"docker/0123/kubepods",                                                // k3d
@@ -47,16 +48,10 @@ func ownersGroups() []string {
 func newLentHost(t *testing.T, path string) *host {
 	t.Helper()
 	h := newHost(t, path)
-	h.write(t, unitPath, installed)
-	record := func(name, then string) string {
-		return fmt.Sprintf("echo \"%s $*\" >>%s/calls\n%s", name, h.root, then)
-	}
-	h.program(t, "systemctl", record("systemctl", ""))
-	h.program(t, "k0s", record("k0s", "rm -f "+filepath.Join(h.root, unitPath)))
-	h.program(t, "logger", record("journal", ""))
-	h.write(t, unitPath, strings.Replace(installed, "/usr/local/bin", filepath.Join(h.root, "fake"), 1))
-	h.write(t, "usr/local/bin/5spot-reclaim-agent", "#!/bin/sh\n"+record("agent", ""))
-	require.NoError(t, os.Chmod(filepath.Join(h.root, "usr/local/bin/5spot-reclaim-agent"), 0o700))
+	h.logged(t, "systemctl", "")
+	h.logged(t, "k0s", "rm -f "+unitPath)
+	h.logged(t, "5spot-reclaim-agent", "")
+	h.write(t, unitPath, strings.Replace(installed, "/usr", h.root+"/usr", 1))
 	return &h
 }
 
@@ -84,8 +79,38 @@ func TestCleanUp_KillsThePodsThenStopsThenResets(t *testing.T) {
 		for _, group := range ownersGroups() {
 			require.Empty(t, h.read(t, "sys/fs/cgroup/"+group+"/cgroup.kill"), group)
 		}
-		require.Equal(t, "systemctl stop k0sworker\nagent uninstall\nk0s reset --data-dir=/srv/k0s --kubelet-root-dir=/srv/kubelet\n", h.read(t, "calls"))
+		require.Equal(t, "systemctl stop k0sworker\n5spot-reclaim-agent uninstall\nk0s reset --data-dir=/srv/k0s --kubelet-root-dir=/srv/kubelet\n", h.read(t, "calls"))
 		require.NoDirExists(t, filepath.Join(h.root, "run/5spot-join"))
+	})
+}
+
+func TestCleanUp_FindsPodsBelowCgroupRootOfProfile(t *testing.T) {
+	onEachShell(t, func(t *testing.T, path string) {
+		for root, group := range map[string]string{
+			"/":           "kubepods.slice",
+			"/k0s.slice/": "k0s.slice/kubepods",
+			"/a-b/c":      "a_b.slice/a_b-c.slice/a_b-c-kubepods.slice",
+		} {
+			h := newLentHost(t, path)
+			h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "--cgroup-root=/lent", "", 1))
+			h.write(t, "run/k0s/kubelet/config.yaml", "cgroupRoot: "+root+"\n")
+			h.write(t, "sys/fs/cgroup/pids/"+group+"/cgroup.kill", "")
+			h.cleanUp(t, "ws-1")
+			require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/pids/"+group+"/cgroup.kill"), root)
+		}
+	})
+}
+
+func TestCleanUp_KeepsPodsOfOwnerInSharedCgroup(t *testing.T) {
+	onEachShell(t, func(t *testing.T, path string) {
+		const pods = "sys/fs/cgroup/pids/kubepods.slice/"
+		h := newLentHost(t, path)
+		h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "--cgroup-root=/lent", "", 1))
+		h.touch(t, "etc/systemd/system/k3s.service", "srv/kubelet/pods/a-1/etc-hosts",
+			pods+"cgroup.kill", pods+"kubepods-poda_1.slice/cgroup.kill", pods+"kubepods-podb_2.slice/cgroup.kill")
+		h.cleanUp(t, "ws-1")
+		require.Equal(t, "1\n", h.read(t, pods+"kubepods-poda_1.slice/cgroup.kill"))
+		require.Empty(t, h.read(t, pods+"cgroup.kill")+h.read(t, pods+"kubepods-podb_2.slice/cgroup.kill"))
 	})
 }
 
@@ -94,11 +119,11 @@ func TestCleanUp_KillsAgainWhenK0sHasStopped(t *testing.T) {
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newLentHost(t, path)
 		h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
-		h.write(t, "sys/fs/cgroup/kubepods/cgroup.kill", "")
-		h.program(t, "systemctl", fmt.Sprintf("cd %s/sys/fs/cgroup/kubepods && mv cgroup.kill first && : >cgroup.kill", h.root))
+		h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
+		h.program(t, "systemctl", fmt.Sprintf("cd %s/sys/fs/cgroup/lent/kubepods && mv cgroup.kill first && : >cgroup.kill", h.root))
 		h.cleanUp(t, "ws-1")
-		require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/kubepods/first"))
-		require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/kubepods/cgroup.kill"))
+		require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/lent/kubepods/first"))
+		require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
 	})
 }
 
@@ -107,9 +132,9 @@ func TestCleanUp_KeepsK0sOfOtherMachine(t *testing.T) {
 		for _, machine := range []string{"ws", "ws-10", "s-1"} {
 			h := newLentHost(t, path)
 			h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
-			h.write(t, "sys/fs/cgroup/kubepods/cgroup.kill", "")
+			h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
 			h.cleanUp(t, machine)
-			require.Empty(t, h.read(t, "sys/fs/cgroup/kubepods/cgroup.kill"))
+			require.Empty(t, h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
 			require.NoFileExists(t, filepath.Join(h.root, "calls"))
 		}
 	})
@@ -121,9 +146,9 @@ func TestCleanUp_KeepsK0sOfOwner(t *testing.T) {
 		h := newLentHost(t, path)
 		h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "k0smotron.io/machine-name=ws-1,", "", 1))
 		h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
-		h.write(t, "sys/fs/cgroup/kubepods/cgroup.kill", "")
+		h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
 		h.cleanUp(t, "ws-1")
-		require.Empty(t, h.read(t, "sys/fs/cgroup/kubepods/cgroup.kill"))
+		require.Empty(t, h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
 		require.NoFileExists(t, filepath.Join(h.root, "calls"))
 	})
 }
@@ -138,7 +163,7 @@ func TestCleanUp_WithoutK0sKillsNothing(t *testing.T) {
 		h.write(t, "sys/fs/cgroup/kubepods/cgroup.kill", "")
 		h.cleanUp(t, "ws-1")
 		require.Empty(t, h.read(t, "sys/fs/cgroup/kubepods/cgroup.kill"))
-		require.Equal(t, "agent uninstall\n", h.read(t, "calls"))
+		require.Equal(t, "5spot-reclaim-agent uninstall\n", h.read(t, "calls"))
 	})
 }
 
@@ -219,7 +244,7 @@ func requireKilled(t *testing.T, process *exec.Cmd) {
 	select {
 	case err := <-ended:
 		require.ErrorContains(t, err, "killed")
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		require.Fail(t, "still alive")
 	}
 }

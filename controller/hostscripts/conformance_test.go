@@ -23,9 +23,9 @@ func TestJoinScript_MatchesConformanceTable(t *testing.T) {
 				continue
 			}
 			h := newHost(t, path)
-			h.write(t, "run/data", data("ws-1", configOf(t, row), nil))
-			h.write(t, "run/clean.sh", cleanScript)
-			h.write(t, "run/join.sh", joinScript)
+			h.write(t, "run/data", data(Join{Machine: "ws-1"}, configOf(t, row)))
+			h.write(t, "run/clean.sh", code("clean.sh"))
+			h.write(t, "run/join.sh", code("join.sh"))
 			h.addProcess(t, row)
 			status, output := h.sh(t, filepath.Join(h.root, "run/join.sh"), h.root, "check-programs")
 			want := map[string]int{"match": StatusProgramRuns, "no": 0}[row["verdict"]]
@@ -51,11 +51,12 @@ func (h host) addProcess(t *testing.T, row table.Row) {
 		return text
 	}
 	status := map[string]string{
-		"process":       "State:\tS (sleeping)\nPPid:\t17\nThreads:\t1\n",
-		"zombie":        "State:\tZ (zombie)\nPPid:\t17\nThreads:\t1\n",
-		"headless":      "State:\tZ (zombie)\nPPid:\t17\nThreads:\t2\n",
-		"kernel-thread": "State:\tS (sleeping)\nPPid:\t2\nThreads:\t1\n",
-		"kernel-helper": "State:\tS (sleeping)\nPPid:\t18\nThreads:\t1\n",
+		"process":        "State:\tS (sleeping)\nPPid:\t17\nThreads:\t1\n",
+		"zombie":         "State:\tZ (zombie)\nPPid:\t17\nThreads:\t1\n",
+		"headless":       "State:\tZ (zombie)\nPPid:\t17\nThreads:\t2\n",
+		"kernel-thread":  "State:\tS (sleeping)\nPPid:\t2\nThreads:\t1\n",
+		"kernel-helper":  "State:\tS (sleeping)\nPPid:\t18\nThreads:\t1\n",
+		"child-of-pid-2": "State:\tS (sleeping)\nPPid:\t2\nThreads:\t1\n",
 	}[row["kind"]]
 	require.NotEmpty(t, status, row["kind"])
 	h.write(t, "proc/17/status", "State:\tS (sleeping)\nPPid:\t1\nThreads:\t1\n")
@@ -63,7 +64,11 @@ func (h host) addProcess(t *testing.T, row table.Row) {
 	h.write(t, "proc/4711/status", "Name:\tx\n"+status)
 	h.write(t, "proc/4711/comm", value("comm")+"\n")
 	h.write(t, "proc/4711/cmdline", value("argv"))
-	if row["kind"] != "kernel-thread" {
-		require.NoError(t, os.Symlink("/proc/self/exe", filepath.Join(h.root, "proc/4711/exe")))
+	h.write(t, "proc/2/stat", "2 (kthreadd) S 0 0 0 0 -1 2129984 0\n")
+	if row["kind"] == "child-of-pid-2" {
+		h.write(t, "proc/2/stat", "2 (init-systemd(Ub) S 1 0 0 0 -1 4194304 0\n")
+	}
+	if exe := value("exe"); exe != "" && exe != "-" {
+		require.NoError(t, os.Symlink(exe, filepath.Join(h.root, "proc/4711/exe")))
 	}
 }

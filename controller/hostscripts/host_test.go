@@ -53,6 +53,7 @@ func newHost(t *testing.T, path string) host {
 	h := host{root: t.TempDir(), path: path}
 	h.write(t, "etc/hostname", "ws-1\n")
 	h.write(t, "proc/1/comm", "systemd\n")
+	h.write(t, "proc/meminfo", "MemTotal:       33554432 kB\n")
 	return h
 }
 
@@ -63,13 +64,29 @@ func (h host) write(t *testing.T, path, content string) {
 	require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
 }
 
-// program adds a script that replaces a program in the shell's PATH.
+// program installs a script as a program of the host. The scripts search programs that change a host
+// only below its root directory, so those of this machine never run.
 func (h *host) program(t *testing.T, name, script string) {
 	t.Helper()
-	bin := filepath.Join(h.root, "fake")
+	bin := filepath.Join(h.root, "usr/local/bin")
 	require.NoError(t, os.MkdirAll(bin, 0o750))
-	require.NoError(t, os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+script), 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\ncd "+h.root+"\n"+script), 0o700))
 	h.path = bin + ":" + strings.TrimPrefix(h.path, bin+":")
+}
+
+// logged installs a program that also writes its calls into the file "calls".
+func (h *host) logged(t *testing.T, name, script string) {
+	t.Helper()
+	h.program(t, name, `echo "`+name+` $*" >>calls`+"\n"+script)
+}
+
+func (h host) has(path string) bool { return exists(filepath.Join(h.root, path)) }
+
+// prefersApplets reports whether the shell runs its own tools whatever PATH is, like a static BusyBox.
+func (h host) prefersApplets(t *testing.T) bool {
+	t.Helper()
+	status, _ := h.sh(t, "-c", "PATH=/nonexistent; command -v sed")
+	return status == 0
 }
 
 // sh runs a shell command on the host and returns its exit status and output.

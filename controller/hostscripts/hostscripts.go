@@ -1,10 +1,10 @@
-// Package hostscripts has the shell scripts that run on a workstation before it joins a cluster and
-// when it is cleaned, and the files and commands that k0smotron's K0sWorkerConfig and RemoteMachine
-// need to run them. It does no I/O.
+// Package hostscripts has the shell scripts that run on a workstation before it joins a cluster,
+// while it is lent and when it is cleaned, and the files and commands that k0smotron's
+// K0sWorkerConfig and RemoteMachine need to run them. It does no I/O.
 package hostscripts
 
 import (
-	_ "embed"
+	"embed"
 	"slices"
 	"strings"
 
@@ -18,8 +18,8 @@ const (
 	StatusUnchecked   = 77
 )
 
-// JoinCommand decides whether the machine may join. It is the first command that runs after
-// JoinFiles are written.
+// JoinCommand decides whether the machine may join, and prepares it. It is the first command that
+// runs after JoinFiles are written.
 const JoinCommand = "sh " + directory + "/join.sh"
 
 // directory is on a tmpfs, so that nothing remains on the disk of a machine that never joined.
@@ -28,28 +28,49 @@ const directory = "/run/5spot-join"
 // mode is the mode of the files, and of the directory, which k0smotron creates with the same mode.
 const mode = "0700"
 
-//go:embed join.sh
-var joinScript string
+// Values for the kubelet's arguments that depend on the host. JoinCommand writes them, and the shell
+// that runs `k0s install` inserts them.
+const (
+	// CgroupFlags puts the kubelet and its pods into the idle slice. It is empty without systemd.
+	CgroupFlags = "$(cat " + directory + "/cgroup-flags)"
+	// ReservedMemory is Join.MemoryReserve as a quantity.
+	ReservedMemory = "$(cat " + directory + "/reserved-memory)"
+)
 
-//go:embed clean.sh
-var cleanScript string
+//go:embed *.sh
+var scripts embed.FS
+
+// Join describes how a host joins. All values reach the host as data that no shell evaluates.
+type Join struct {
+	Machine        string
+	KillIfCommands []string
+	// Token is the path of the join token.
+	Token string
+	// Files are the user's files. They survive the reset of an earlier Machine's k0s.
+	Files []string
+	// Uploaded are files that k0smotron may write before JoinCommand, and Created those that it may
+	// write afterwards. The clean-up removes those that the host did not have before.
+	Uploaded, Created []string
+	// Idle creates the slice with the lowest priority.
+	Idle bool
+	// MemoryReserve is spec.memoryReserve.
+	MemoryReserve string
+}
 
 // File is a file to write on the host before any command runs.
 type File struct {
 	Path, Content, Permissions string
 }
 
-// JoinFiles returns the files that JoinCommand needs. killIfCommands are written as data that no
-// shell evaluates. paths are the other files of the Machine: they are kept when the k0s of an
-// earlier Machine with the same name is removed.
-func JoinFiles(machine string, killIfCommands, paths []string) []File {
-	config := reclaim.ConfigFor(killIfCommands)
+// JoinFiles returns the files that JoinCommand needs.
+func JoinFiles(join Join) []File {
+	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
-	return []File{
-		{Path: directory + "/clean.sh", Content: cleanScript, Permissions: mode},
-		{Path: directory + "/join.sh", Content: joinScript, Permissions: mode},
-		{Path: directory + "/data", Content: data(machine, config, paths), Permissions: mode},
+	var files []File
+	for _, name := range []string{"clean.sh", "files.sh", "network.sh", "units.sh", "guard.sh", "prepare.sh", "join.sh"} {
+		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
+	return append(files, File{Path: directory + "/data", Content: data(join, config), Permissions: mode})
 }
 
 // minArgvBytes is the CRD's minimum length of an entry that is only searched for in arguments.
@@ -57,17 +78,24 @@ func JoinFiles(machine string, killIfCommands, paths []string) []File {
 const minArgvBytes = 3
 
 // data returns one value per line, after a keyword.
-func data(machine string, config reclaim.Config, paths []string) string {
+func data(join Join, config reclaim.Config) string {
 	var b strings.Builder
 	write := func(kind string, values ...string) {
 		for _, value := range values {
-			if !strings.ContainsAny(value, "\n\x00") {
+			if value != "" && !strings.ContainsAny(value, "\n\x00") {
 				b.WriteString(kind + " " + value + "\n")
 			}
 		}
 	}
-	write("machine", machine)
-	write("file", paths...)
+	write("machine", join.Machine)
+	write("token", join.Token)
+	write("file", join.Files...)
+	write("uploaded", join.Uploaded...)
+	write("created", join.Created...)
+	write("reserve", join.MemoryReserve)
+	if join.Idle {
+		write("priority", "idle")
+	}
 	write("command", config.MatchCommands...)
 	write("argv", config.MatchArgvSubstrings...)
 	return b.String()
@@ -76,13 +104,18 @@ func data(machine string, config reclaim.Config, paths []string) string {
 // CleanUpCommands returns the commands that remove the cluster from the host of a Machine. They
 // first kill the processes of its pods, so that the owner can use the CPUs within a second.
 func CleanUpCommands(machine string) []string {
-	return []string{"sh -c '" + code(cleanScript) + "machine=$1 root=${2-}\nclean_up\nrm -rf \"$root" + directory + "\"' 5spot-clean-up " + machine}
+	// The token is still there if an upload has failed, so that JoinCommand has not run.
+	const rest = `clean_up
+read_unit || [ -d "$record" ] || rm -rf "$root/etc/k0s.token" "$root` + directory + `"`
+	return []string{"sh -c 'machine=$1 root=${2-}\n" + code("clean.sh") + rest + "' 5spot-clean-up " + machine}
 }
 
-// code returns a script without comments, because k0smotron logs the whole command at each use.
-func code(script string) string {
+// code returns a script without comments, because k0smotron logs the whole command at each use, and
+// the files are stored twice for each Machine.
+func code(name string) string {
+	script, _ := scripts.ReadFile(name) // embedded
 	var b strings.Builder
-	for line := range strings.Lines(script) {
+	for line := range strings.Lines(string(script)) {
 		if text := strings.TrimSpace(line); text != "" && !strings.HasPrefix(text, "#") {
 			b.WriteString(line)
 		}

@@ -1,17 +1,15 @@
 #!/bin/sh
-# Checks on the workstation whether it may join its cluster now. k0smotron runs this script before
-# it installs k0s. If the exit status is not 0, the machine does not join, and k0smotron tries again
-# later.
+# Checks on the workstation whether it may join its cluster now, and prepares it if so. k0smotron runs
+# this script before it installs k0s. If the exit status is not 0, the machine does not join, and
+# k0smotron tries again later.
 #   75  a program of spec.killIfCommands runs
 #   76  /etc/5spot/keep exists
-#   77  this could not be checked
+#   77  the host could not be checked or prepared
 # Usage: join.sh [ROOT]. ROOT replaces / in tests. The file "data" in the same directory has one
-# value per line: machine, file, command or argv.
+# value per line, after a key.
+# shellcheck source-path=SCRIPTDIR
 PROGRAM_RUNS=75 KEPT=76 UNCHECKED=77
-export LC_ALL=C PATH="$PATH:/usr/local/bin:/usr/sbin:/sbin"
 here=${0%/*} root=${1-}
-
-# shellcheck source=controller/hostscripts/clean.sh
 . "$here/clean.sh"
 
 values() { sed -n "s/^$1 //p" "$here/data"; }
@@ -30,25 +28,6 @@ refuse() {
   exit "$status"
 }
 
-# copy_files FROM TO copies the files of the Machine that exist in FROM but not in TO.
-copy_files() {
-  values file | while IFS= read -r file; do
-    [ ! -f "$1$file" ] || [ -e "$2$file" ] || { mkdir -p "$2${file%/*}" && cp -p "$1$file" "$2$file"; }
-  done
-}
-
-# reset_left_over removes the k0s of an earlier Machine with this name. k0smotron has already
-# written the new Machine's files, and k0s reset would delete those in its data directory.
-reset_left_over() {
-  read_unit && [ "$owner" = "$machine" ] || return 0
-  say "Removing k0s, which is still installed for an earlier Machine"
-  copy_files "$root" "$here/kept"
-  clean_up
-  copy_files "$here/kept" "$root"
-  rm -rf "$here/kept"
-  [ ! -e "$unit" ] || refuse $UNCHECKED "k0s is still installed for an earlier Machine, because k0s reset failed"
-}
-
 # read_status reads the state, parent and number of threads of a process.
 read_status() {
   state='' parent='' threads=''
@@ -65,20 +44,33 @@ is_owners() {
   read_status "$1"
   case $parent:$state:$threads in :* | 0:* | *:Z:1) return 1 ;; esac
   while [ "${parent:-1}" -gt 2 ]; do read_status "$root/proc/$parent"; done
-  [ "$parent" != 2 ]
+  [ "$parent" != 2 ] || ! is_kernel_thread "$root/proc/2"
+}
+
+# is_kernel_thread reads the flag PF_KTHREAD. In WSL 2 and LXC, PID 2 is an ordinary process.
+is_kernel_thread() {
+  flags=$(sed 's/.*) //' "$1/stat" 2>/dev/null | awk '{ print $7 }')
+  [ $((${flags:-0} & 0x200000)) -ne 0 ]
+}
+
+is_interpreter() {
+  set -- "${1%%[0-9.]*}"
+  case ${1%-} in
+    sh | ash | bash | csh | dash | fish | ksh | mksh | nu | pwsh | tcsh | zsh | bun | deno | gjs | node | nodejs | qjs) ;;
+    pypy | python | uv | expect | guile | julia | lua | luajit | perl | php | racket | raku | ruby | ruby-mri | tclsh | wish) ;;
+    *) return 1 ;;
+  esac
 }
 
 # read_process reads the name of a process, and its arguments joined by one space. A name that
-# contains a newline matches no entry.
+# contains a newline matches no entry. Node.js 24 renames its main thread; called is the name before.
 read_process() {
-  comm='' args='' program='' script=''
+  comm='' args='' program='' script='' called=''
   { IFS= read -r comm && IFS= read -r _ && comm=''; } <"$1/comm"
-  [ -e "$1/exe" ] || return 0 # kernel thread
-  case ${comm%%[0-9.]*} in
-    sh | ash | bash | dash | fish | ksh | mksh | zsh | gjs | lua | node | perl | php | python | ruby | tclsh | wish) read_script "$1" ;;
-    *) [ ${#comm} -ne 15 ] || read_script "$1" ;;
-  esac
-  [ -n "$searches" ] || return 0
+  executable=$(readlink "$1/exe")
+  executable=${executable% (deleted)}
+  read_script "$1"
+  case $comm in *MainThread) called=${program##*/} ;; esac
   args=$(tr "\000" " " <"$1/cmdline" && echo .)
   args=${args%.}
   args=${args% }
@@ -101,7 +93,13 @@ read_script() {
   program=${1-}
   while [ $# -gt 1 ]; do
     shift
-    case $1 in --*) ;; -*c) return ;; -*) ;; *) script=$1 && return ;; esac
+    case $1 in
+      -W | -X | -I | -r | --require | --import | --loader | -o | -[!-]*o) case ${2-/} in */*) ;; *) shift ;; esac ;;
+      --* | run) ;;
+      -*c) return ;;
+      -*) ;;
+      *) script=$1 && return ;;
+    esac
   done
 }
 
@@ -112,10 +110,38 @@ matches() {
   name=${1#* }
   case $1 in
     "argv "*) case $args in *"$name"*) ;; *) return 1 ;; esac ;;
-    "command $comm") ;;
-    "command $comm"*) [ ${#comm} -eq 15 ] && { [ "${program##*/}" = "$name" ] || [ "${script##*/}" = "$name" ]; } ;;
-    *) [ ${#comm} -ne 15 ] && case $script in */"$name") ;; *) return 1 ;; esac ;;
+    "command $comm" | "command $called") ;;
+    *)
+      is_interpreter "${called:-$comm}" && case $script in */"$name") return ;; esac
+      [ ${#comm} -eq 15 ] && [ "${name#"$comm"}" != "$name" ] || return 1
+      case $name in "${program##*/}" | "${script##*/}" | "${executable##*/}") ;; *) return 1 ;; esac
+      ;;
   esac
+}
+
+# candidates prints the PIDs whose name or arguments contain an entry. It starts a few programs for
+# all processes together, because one for each takes minutes on a host with 10,000 of them. It fails
+# if it has not read PID 1.
+candidates() {
+  (cd "$root/proc" && printf '%s\n' [0-9]*/comm [0-9]*/cmdline | xargs grep -asH '^') | tr '\000' ' ' | awk -v data="$here/data" '
+    function judge(  pid, hit, i) {
+      pid = file + 0
+      if (file ~ /comm$/) { hit = (text in names); renamed[pid] = (text ~ /MainThread $/); seen[pid] }
+      else for (i = 1; i <= n && !hit; i++) hit = index(text, parts[i]) || (renamed[pid] && index("/" text, parts[i]))
+      if (hit) print pid
+    }
+    BEGIN {
+      while ((getline line <data) > 0) {
+        if (sub(/^argv /, "", line)) parts[++n] = line
+        else if (sub(/^command /, "", line)) { names[substr(line, 1, 15) " "]; parts[++n] = "/" line " " }
+      }
+    }
+    {
+      colon = index($0, ":")
+      if (substr($0, 1, colon - 1) != file) { judge(); file = substr($0, 1, colon - 1); text = "" }
+      text = text substr($0, colon + 1) " "
+    }
+    END { judge(); exit !(1 in seen) }'
 }
 
 # ancestors sets started_by to the PIDs of this script and its ancestors, which include k0smotron's
@@ -134,9 +160,11 @@ check_programs() {
   while IFS= read -r line; do
     case $line in "command "* | "argv "*) set -- "$@" "$line" ;; esac
   done <"$here/data"
-  searches=$(values argv)
+  [ $# -gt 0 ] || return 0
+  pids=$(candidates) || exit
   ancestors
-  for process in "$root"/proc/[0-9]*; do
+  for pid in $pids; do
+    process=$root/proc/$pid
     read_process "$process"
     for entry; do
       if ! matches "$entry" || ! is_owners "$process"; then continue; fi
@@ -150,7 +178,12 @@ if [ "${2-}" = check-programs ]; then
   check_programs
   exit
 fi
-for tool in sed tr readlink timeout; do
+. "$here/files.sh"
+. "$here/network.sh"
+. "$here/units.sh"
+. "$here/prepare.sh"
+trap withdraw EXIT
+for tool in sed tr readlink timeout awk grep xargs find; do
   command -v $tool >/dev/null || refuse $UNCHECKED "the program $tool is missing"
 done
 machine=$(values machine)
@@ -163,6 +196,9 @@ reset_left_over
 timeout -s KILL 60 sh "$0" "$root" check-programs </dev/null
 status=$?
 case $status in
-  0 | "$PROGRAM_RUNS") exit $status ;;
+  0) ;;
+  "$PROGRAM_RUNS") exit $status ;;
   *) refuse $UNCHECKED "the check for programs of killIfCommands failed with status $status" ;;
 esac
+prepare_host
+trap - EXIT

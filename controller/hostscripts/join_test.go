@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,7 +15,16 @@ import (
 // join writes the files and runs the join command like k0smotron, but with another root directory.
 func (h host) join(t *testing.T, killIfCommands ...string) (status int, output string) {
 	t.Helper()
-	for _, file := range JoinFiles("ws-1", killIfCommands, []string{"/srv/k0s/images/a.tar", "/etc/x"}) {
+	return h.joinAs(t, Join{KillIfCommands: killIfCommands, Idle: true})
+}
+
+func (h host) joinAs(t *testing.T, join Join) (status int, output string) {
+	t.Helper()
+	join.Machine, join.Token = "ws-1", "/etc/k0s.token"
+	for _, path := range slices.Concat([]string{join.Token}, join.Files, join.Uploaded) {
+		h.write(t, path, "of the new Machine")
+	}
+	for _, file := range JoinFiles(join) {
 		h.write(t, file.Path, file.Content)
 	}
 	script := filepath.Join(h.root, strings.TrimPrefix(JoinCommand, "sh "))
@@ -32,6 +42,9 @@ func (h host) runs(t *testing.T, comm string, argv ...string) {
 
 func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
 	onEachShell(t, func(t *testing.T, path string) {
+		if newHost(t, path).prefersApplets(t) {
+			return // its tools cannot be replaced
+		}
 		for name, test := range map[string]struct {
 			prepare func(h *host)
 			status  int
@@ -64,14 +77,14 @@ func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
 }
 
 func TestJoin_RefusesWithoutRequiredTool(t *testing.T) {
-	busybox, err := exec.LookPath("busybox")
-	if err != nil && os.Getenv("CI") == "" {
-		t.Skip("busybox is missing")
-	}
-	require.NoError(t, err)
-	for _, tool := range []string{"tr", "sed", "timeout", "readlink"} {
+	tools := []string{"tr", "sed", "timeout", "readlink", "awk", "grep", "xargs", "find"}
+	for _, tool := range tools {
 		bin := t.TempDir()
-		require.NoError(t, exec.CommandContext(t.Context(), busybox, "--install", "-s", bin).Run())
+		for _, name := range append([]string{"sh"}, tools...) {
+			program, err := exec.LookPath(name)
+			require.NoError(t, err)
+			require.NoError(t, os.Symlink(program, filepath.Join(bin, name)))
+		}
 		require.NoError(t, os.Remove(filepath.Join(bin, tool)))
 		h := newHost(t, bin)
 		status, output := h.join(t, "idea")
@@ -104,10 +117,8 @@ func TestJoin_DoesNotEvaluateEntries(t *testing.T) {
 func TestJoin_ResetsPreviousK0sOfMachine(t *testing.T) {
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newLentHost(t, path)
-		h.write(t, "srv/k0s/images/a.tar", "of the new Machine")
-		unit := filepath.Join(h.root, unitPath)
-		h.program(t, "k0s", fmt.Sprintf("echo \"k0s $*\" >>%s/calls\nrm -r %[1]s/srv/k0s %s\n", h.root, unit))
-		status, output := h.join(t)
+		h.logged(t, "k0s", "rm -r srv/k0s "+unitPath)
+		status, output := h.joinAs(t, Join{Files: []string{"/srv/k0s/images/a.tar"}})
 		require.Zero(t, status, output)
 		require.Contains(t, h.read(t, "calls"), "k0s reset --data-dir=/srv/k0s")
 		require.Equal(t, "of the new Machine", h.read(t, "srv/k0s/images/a.tar"))
@@ -120,7 +131,8 @@ func TestJoin_KeepsK0sOfOtherMachine(t *testing.T) {
 		h := newLentHost(t, path)
 		h.write(t, unitPath, strings.Replace(installed, "machine-name=ws-1", "machine-name=ws-11", 1))
 		status, output := h.join(t)
-		require.Zero(t, status, output)
+		require.Equal(t, StatusUnchecked, status, output)
+		require.Contains(t, output, "k0s of its owner or of another Machine")
 		require.NoFileExists(t, filepath.Join(h.root, "calls"))
 	})
 }
@@ -146,5 +158,41 @@ func TestJoin_IgnoresItsOwnProcesses(t *testing.T) {
 		require.NoError(t, os.Symlink("/proc", filepath.Join(h.root, "proc")))
 		status, output := h.join(t, h.root)
 		require.Zero(t, status, output)
+	})
+}
+
+// Starting programs for each process takes minutes on a host with 10,000 of them.
+func TestJoin_ReadsOnlyCandidatesOneByOne(t *testing.T) {
+	h := newHost(t, os.Getenv("PATH"))
+	h.logged(t, "readlink", "")
+	for pid := 1000; pid < 1200; pid++ {
+		h.write(t, fmt.Sprintf("proc/%d/comm", pid), "python3\n")
+		h.write(t, fmt.Sprintf("proc/%d/cmdline", pid), "python3\x00-jar\x00/srv/worker.py\x00")
+	}
+	h.runs(t, "java", "java", "-jar", "idea.jar")
+	status, output := h.join(t, "steam", "-jar idea")
+	require.Equal(t, StatusProgramRuns, status, output)
+	require.Equal(t, "readlink "+h.root+"/proc/4711/exe\n", h.read(t, "calls"))
+}
+
+func TestJoin_ComputesMemoryReserve(t *testing.T) {
+	onEachShell(t, func(t *testing.T, path string) {
+		for _, test := range []struct {
+			gibibytes     int
+			reserve, want string
+		}{
+			{64, "", "16384Mi"}, {8, "", "4096Mi"}, {2, "", "1536Mi"},
+			{8, "50%", "4096Mi"}, {8, "1.5Gi", "1536Mi"}, {8, "2G", "1907Mi"}, {8, "0", "0Mi"}, {8, "8Gi", ""},
+		} {
+			h := newHost(t, path)
+			h.write(t, "proc/meminfo", fmt.Sprintf("MemTotal: %d kB\n", test.gibibytes<<20))
+			status, output := h.joinAs(t, Join{MemoryReserve: test.reserve})
+			if test.want == "" {
+				require.Equal(t, StatusUnchecked, status)
+				require.Contains(t, output, "spec.memoryReserve 8Gi leaves pods less than")
+				continue
+			}
+			require.Equal(t, test.want, h.expand(t, ReservedMemory), "%v %s", test, output)
+		}
 	})
 }

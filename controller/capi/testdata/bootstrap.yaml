@@ -11,4 +11,6 @@ metadata:
     5spot.finos.org/template-hash: d1c2ff1d787316a9da06ec64f67e13c3
 spec:
   version: v1.34.1+k0s.0
-  args: ["--labels=team=a"]
+  args:
+    - --labels=team=a
+    - --kubelet-extra-args="$(cat /run/5spot-join/cgroup-flags) --system-reserved=memory=$(cat /run/5spot-join/reserved-memory)"

@@ -1,0 +1,111 @@
+package capi
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+)
+
+const kubeletArgument = "--kubelet-extra-args"
+
+// joinOf describes the join of a host from the spec of its K0sWorkerConfig. A user who gives the
+// kubelet a cgroup root also decides on its priority.
+func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts.Join {
+	_, flags := splitArguments(bootstrap)
+	ownCgroups := strings.Contains(flags, "--cgroup-root=") || strings.Contains(flags, "--cgroups-per-qos=false")
+	remote, _ := specOf(sm.Spec.InfrastructureSpec, "") // checked by AsksHost
+	const ingress = "/etc/haproxy/certs/"               // for a control plane behind an ingress
+	join := hostscripts.Join{
+		Machine:        sm.Name,
+		KillIfCommands: sm.Spec.KillIfCommands,
+		Token:          fileIn(bootstrap["workingDir"], "/etc", "k0s.token"),
+		Files:          pathsOf(bootstrap),
+		Uploaded:       []string{fileIn(remote["workingDir"], "/etc/k0smotron", "k0s_install.sh"), ingress + "ca.crt", ingress + "server.crt", ingress + "server.key"},
+		Idle:           sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
+		MemoryReserve:  sm.Spec.MemoryReserve,
+	}
+	if !CleansPods(sm) {
+		return join // the user's clean-up commands may need the user's files and k0s
+	}
+	join.Uploaded = append(join.Uploaded, join.Files...)
+	if preInstalled, _ := bootstrap["preInstalledK0s"].(bool); !preInstalled {
+		join.Created = []string{fileIn(bootstrap["k0sInstallDir"], "/usr/local/bin", "k0s")}
+	}
+	return join
+}
+
+func fileIn(directory any, byDefault, name string) string {
+	given, _ := directory.(string)
+	return path.Join(cmp.Or(given, byDefault), name)
+}
+
+// pathsOf returns the paths of the files that k0smotron writes for the user.
+func pathsOf(bootstrap map[string]any) []string {
+	var paths []string
+	files, _ := listOf(bootstrap, "files")
+	for _, file := range files {
+		if name, _, _ := unstructured.NestedString(map[string]any{"file": file}, "file", "path"); name != "" {
+			paths = append(paths, name)
+		}
+	}
+	return paths
+}
+
+// addKubeletFlags merges the flags for priority and memory with the user's into one argument.
+// k0smotron puts its value between double quotes in a shell command. k0s splits it at spaces, and
+// uses the last of several flags with one name.
+func addKubeletFlags(bootstrap map[string]any, join hostscripts.Join) {
+	reserves := join.MemoryReserve == "" || strings.ContainsAny(join.MemoryReserve, "123456789")
+	if _, ok := listOf(bootstrap, "args"); !ok || !reserves && !join.Idle {
+		return
+	}
+	others, flags := splitArguments(bootstrap)
+	if join.Idle {
+		flags = hostscripts.CgroupFlags + flags
+	}
+	if reserves {
+		flags = withReserve(flags, join.MemoryReserve != "")
+	}
+	bootstrap["args"] = slices.Concat(others, []any{kubeletArgument + `="` + strings.TrimSpace(flags) + `"`})
+}
+
+// splitArguments separates the kubelet's flags, each after a space, from the other arguments of k0s.
+func splitArguments(bootstrap map[string]any) (others []any, flags string) {
+	arguments, _ := listOf(bootstrap, "args")
+	var b strings.Builder
+	valueFollows := false
+	for _, argument := range arguments {
+		text, _ := argument.(string)
+		value, found := strings.CutPrefix(strings.TrimSpace(text), kubeletArgument)
+		if !found && !valueFollows {
+			others = append(others, argument)
+		} else if value != "" {
+			b.WriteString(" " + strings.Trim(strings.TrimLeft(value, "= "), `"' `))
+		}
+		valueFollows = found && value == ""
+	}
+	return others, b.String()
+}
+
+// withReserve adds memory to --system-reserved, in which the last value of a resource counts. The
+// user's flag wins over the default, and spec.memoryReserve wins over that flag.
+func withReserve(flags string, explicit bool) string {
+	const flag, memory = "--system-reserved=", "memory=" + hostscripts.ReservedMemory
+	users := regexp.MustCompile(flag + `(\$\([^)]*\)|\S)+`)
+	if !users.MatchString(flags) {
+		return flags + " " + flag + memory
+	}
+	return users.ReplaceAllStringFunc(flags, func(given string) string {
+		if explicit {
+			return given + "," + memory
+		}
+		return flag + memory + "," + strings.TrimPrefix(given, flag)
+	})
+}

@@ -1,0 +1,120 @@
+package hostscripts
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Answers of the API server.
+const (
+	present   = `{"kind":"Node","apiVersion":"v1","metadata":{"name":"ws-1","uid":"a"}}`
+	replaced  = `{"kind":"Node","apiVersion":"v1","metadata":{"name":"ws-1","uid":"b"}}`
+	notFound  = `{"kind":"Status","apiVersion":"v1","message":"nodes \"ws-1\" not found","code":404}`
+	forbidden = `{"kind":"Status","apiVersion":"v1","message":"nodes \"ws-1\" is forbidden","code":403}`
+	ofProxy   = `404 page not found`
+	cutOff    = `{"kind":"Node","apiVersion":"v1","metadata":{"name":"ws-1","uid":"`
+)
+
+// guard runs the guard without pauses until it ends or has received all answers.
+func (h *host) guard(t *testing.T, mode string, answers ...string) (status int) {
+	t.Helper()
+	h.write(t, "answers", strings.Join(answers, "\n")+"\n")
+	h.program(t, "curl", "head -n 1 answers")
+	h.program(t, "sleep", "sed -i 1d answers && [ -s answers ]")
+	status, output := h.sh(t, h.root+"/var/lib/5spot-host/guard.sh", mode, h.root)
+	t.Log(output)
+	return status
+}
+
+func (h host) requireLent(t *testing.T, want bool, why string) {
+	t.Helper()
+	for _, path := range []string{unitPath, "etc/systemd/system/5spot-guard.service", "var/lib/5spot-host"} {
+		require.Equal(t, want, h.has(path), "%s: %s", why, path)
+	}
+}
+
+func TestGuard_CleansOnlyIfNodeIsGone(t *testing.T) {
+	thrice := func(answer string) []string { return []string{present, answer, answer, answer} }
+	onEachShell(t, func(t *testing.T, path string) {
+		for name, test := range map[string]struct {
+			answers []string
+			lent    bool
+		}{
+			"deleted":            {thrice(notFound), false},
+			"replaced":           {[]string{present, "", replaced}, false},
+			"outages":            {slices.Concat(thrice(""), thrice(forbidden), thrice(ofProxy), thrice(cutOff)), true},
+			"briefly missing":    {[]string{present, notFound, notFound, present, notFound}, true},
+			"not yet registered": {slices.Repeat([]string{notFound}, 12), true},
+		} {
+			h := newWorkstation(t, path)
+			h.lend(t, Join{Idle: true})
+			h.guard(t, "watch", test.answers...)
+			h.requireLent(t, test.lent, name)
+			require.False(t, h.has("etc/k0s.token"), name)
+		}
+	})
+}
+
+func TestGuard_KeepsTokenUntilItIsUsed(t *testing.T) {
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	require.NoError(t, os.Remove(h.root+"/var/lib/k0s/kubelet.conf"))
+	h.guard(t, "watch", "")
+	require.True(t, h.has("etc/k0s.token"))
+}
+
+func TestGuard_StartsK0sAfterBootUnlessNodeIsGone(t *testing.T) {
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.lend(t, Join{Idle: true})
+		h.guard(t, "watch", present)
+		require.Zero(t, h.guard(t, "before-k0s", present))
+		require.Contains(t, h.read(t, "sys/fs/cgroup/cgroup.subtree_control"), "+hugetlb")
+		require.Zero(t, h.guard(t, "before-k0s", ""))
+		require.Equal(t, 1, h.guard(t, "before-k0s", notFound))
+		h.guard(t, "watch", "")
+		h.requireLent(t, false, "deleted while the host was off")
+	})
+}
+
+func TestGuard_PreparesSliceOnCgroupV1(t *testing.T) {
+	h := newWorkstation(t, os.Getenv("PATH"))
+	require.NoError(t, os.Remove(h.root+"/sys/fs/cgroup/cgroup.controllers"))
+	h.touch(t, "etc/systemd/system/k3s.service", "sys/fs/cgroup/hugetlb/tasks", "sys/fs/cgroup/cpu/5spot.slice/cpu.idle")
+	h.lend(t, Join{Idle: true})
+	require.Zero(t, h.guard(t, "before-k0s"))
+	require.Contains(t, h.read(t, unitPath), "--cgroup-root=/5spot.slice", "k3s needs kubepods.slice")
+	require.True(t, h.has("sys/fs/cgroup/hugetlb/5spot.slice"))
+	require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/cpu/5spot.slice/cpu.idle"))
+}
+
+func TestGuard_CompletesInterruptedCleanUp(t *testing.T) {
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.lend(t, Join{})
+		h.program(t, "k0s", "rm "+unitPath)
+		h.cleanUp(t, "ws-1")
+		require.True(t, h.has("var/lib/5spot-host/leaving"))
+		h.program(t, "k0s", reset)
+		require.Zero(t, h.guard(t, "watch", ""))
+		h.requireLent(t, false, "without the API server")
+		require.False(t, h.has("var/lib/k0s"))
+	})
+}
+
+func TestGuard_FollowsWorkerProfile(t *testing.T) {
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.lend(t, Join{Idle: true})
+		h.write(t, "run/k0s/kubelet/config.yaml", "cgroupRoot: /k0s.slice\nsystemReserved:\n  cpu: \"6\"\n  memory: 4Gi\ntls:\n  a: b\n")
+		h.guard(t, "watch", present, present)
+		require.NotContains(t, h.read(t, unitPath), "cgroup")
+		require.Contains(t, h.read(t, unitPath), `\x20--system-reserved=memory=8192Mi,cpu=6,memory=4Gi `)
+		require.False(t, h.has("etc/systemd/system/k0sworker.service.d/10-5spot-priority.conf"))
+		require.Equal(t, 1, strings.Count(h.read(t, "calls"), "start --no-block k0sworker"))
+	})
+}

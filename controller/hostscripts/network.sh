@@ -1,0 +1,130 @@
+# shellcheck shell=sh disable=SC2154
+# Functions that record and restore what the kubelet, kube-proxy, kube-router and Calico change in
+# the kernel. They remove objects by name and never load a saved rule set, which would undo what the
+# owner has changed since the join.
+
+# The settings that k0s and the kubelet make. One is restored only while it has this value.
+KERNEL_SETTINGS='vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1
+  kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000'
+# The same for the network. The kernel changes accept_redirects together with forwarding.
+NETWORK_SETTINGS='net/ipv4/conf/all/route_localnet=1 net/netfilter/nf_conntrack_tcp_timeout_established=86400
+  net/netfilter/nf_conntrack_tcp_timeout_close_wait=3600'
+ROUTER_SETTINGS='net/ipv4/conf/all/forwarding=1 net/ipv4/conf/default/forwarding=1 net/ipv4/conf/all/accept_redirects=1
+  net/ipv6/conf/all/forwarding=1 net/ipv6/conf/default/forwarding=1
+  net/bridge/bridge-nf-call-iptables=1 net/bridge/bridge-nf-call-ip6tables=1'
+
+record_network() {
+  for setting in $KERNEL_SETTINGS $NETWORK_SETTINGS $ROUTER_SETTINGS; do
+    grep -sH . "$root/proc/sys/${setting%=*}"
+  done >"$record/settings"
+  grep -lsx 1 "$root"/proc/sys/net/ipv?/conf/*/forwarding >"$record/forwarding"
+  ls "$root/sys/class/net" >"$record/links"
+  ls "$root/sys/module" >"$record/modules"
+  system nft list tables >"$record/tables" || rm "$record/tables"
+  system ip route show >"$record/routes" || rm "$record/routes"
+} 2>/dev/null
+
+# bundled PROGRAM ARGUMENT... runs a program that k0s has brought, or else that of the host.
+bundled() (
+  name=$1
+  shift
+  if [ -x "$data_dir/bin/$name" ]; then limit 30 "$data_dir/bin/$name" "$@"; else system "$name" "$@"; fi
+)
+
+# undo_rules turns the output of iptables-save into input for iptables-restore --noflush that removes
+# the cluster's chains and its rules in other chains. Podman has chains called CNI-, too, so these are
+# recognized by the IDs of the containers.
+undo_rules() {
+  awk -v containers="$record/containers" -v shared="$(owner_has_kubernetes && echo 1)" '
+    function clusters(chain) {
+      return (chain in of_pod) || (!shared && chain ~ /^(KUBE-|cali-)/) || (ports && !others && chain ~ /^CNI-HOSTPORT-/)
+    }
+    function commit(  i) {
+      for (i = 1; i <= rules; i++) if (!clusters(from[i]) && (clusters(to[i]) || marked[i])) undo = undo "-D" substr(rule[i], 3) "\n"
+      for (i = 1; i <= chains; i++) if (clusters(name[i])) undo = undo "-F " name[i] "\n"
+      for (i = 1; i <= chains; i++) if (clusters(name[i])) undo = undo "-X " name[i] "\n"
+      if (undo != "") printf "%s\n%sCOMMIT\n", table, undo
+    }
+    BEGIN { while ((getline id <containers) > 0) known[id] }
+    /^\*/ { table = $0; rules = chains = ports = others = 0; undo = "" }
+    /^:/ { name[++chains] = substr($1, 2) }
+    /^-A / {
+      rule[++rules] = $0; from[rules] = $2; to[rules] = ($(NF - 1) ~ /^-[jg]$/) ? $NF : ""
+      marked[rules] = !shared && $0 ~ /--match-set (inet6:)?kube-router-|--comment "(cali:|allow (outbound traffic from pods|inbound traffic to pods|outbound node port traffic on)|rule to explicitly ACCEPT traffic that comply)/
+      id = match($0, /id: \\"/) ? substr($0, RSTART + RLENGTH, 64) : ""
+      if ((id in known) && $NF ~ /^CNI-/) { of_pod[$NF]; ports = 1 } else if ($2 == "CNI-HOSTPORT-DNAT") others = 1
+    }
+    /^COMMIT/ { commit() }'
+}
+
+# restore_firewall runs before k0s reset, which deletes the iptables programs of k0s.
+restore_firewall() {
+  for tables in xtables-nft-multi xtables-legacy-multi; do
+    for family in iptables ip6tables; do
+      undo=$(bundled $tables $family-save 2>/dev/null | undo_rules)
+      [ -z "$undo" ] || printf '%s\n' "$undo" | bundled $tables $family-restore --wait --noflush
+    done
+  done
+  ! owner_has_kubernetes || return 0
+  system ipset list -name | grep -E '^(inet6:)?(KUBE-|kube-router-|cali[46]0)' | while read -r name; do
+    system ipset destroy "$name"
+  done
+  system nft list tables | while read -r _ family name; do
+    case $family:$name in
+      ip*:kube-proxy | ip*:calico) ;;
+      ip*:filter | ip*:nat | ip*:mangle | ip*:raw) is_unused_table "$family" "$name" || continue ;;
+      *) continue ;;
+    esac
+    system nft delete table "$family" "$name"
+  done
+}
+
+# is_unused_table reports whether a table is new and has only empty built-in chains of iptables.
+is_unused_table() {
+  is_new tables "table $1 $2" && content=$(system nft list table "$1" "$2" 2>/dev/null) || return 1
+  ! printf '%s\n' "$content" | grep -qvE '^[[:space:]]*(table .*|chain (INPUT|OUTPUT|FORWARD|PREROUTING|POSTROUTING) .|type .* policy accept;|[}])?$'
+}
+
+# restore_settings SETTING... skips settings that the owner has configured since the join.
+restore_settings() {
+  configured=$(find "$root/etc/sysctl.conf" "$root/etc/sysctl.d" -type f -newer "$record/settings" -exec cat {} + 2>/dev/null |
+    sed '/^ *[#;]/d; s/ip_forward/conf.all.forwarding conf.default.forwarding/' | tr . /)
+  for setting; do
+    name=${setting%=*} file=$root/proc/sys/${setting%=*}
+    case $configured in *"${name#*/*/}"*) continue ;; esac
+    before=$(sed -n "s|^$file:||p" "$record/settings")
+    [ "${before:-${setting#*=}}" = "${setting#*=}" ] || ! grep -qsx "${setting#*=}" "$file" || echo "$before" >"$file"
+  done
+}
+
+# remove_links removes the cluster's network interfaces, and reports whether there are no other new
+# ones. The kernel removes those of pods together with their namespaces.
+remove_links() {
+  only_clusters=true
+  for link in "$root"/sys/class/net/*; do
+    { [ -e "$link" ] && is_new links "${link##*/}"; } || continue
+    case ${link##*/} in
+      kube-* | *.calico | tun-???????????) system ip link delete "${link##*/}" ;;
+      veth* | cali* | tunl0) ;;
+      *) only_clusters=false ;;
+    esac
+  done
+  $only_clusters
+}
+
+# restore_network leaves forwarding on if the owner has a new interface: Docker, libvirt or a VPN that
+# was started after the join relies on it.
+# shellcheck disable=SC2086 # lists of settings, and the words of a route
+restore_network() {
+  ! owner_has_kubernetes || return 0
+  restore_settings $KERNEL_SETTINGS $NETWORK_SETTINGS
+  system ip route show | grep -E ' proto (17|mrouted|80)( |$)' | while IFS= read -r route; do # kube-router and Calico
+    ! is_new routes "$route" || system ip route delete $route
+  done
+  remove_links || return 0
+  restore_settings $ROUTER_SETTINGS
+  while IFS= read -r file; do # the setting for all interfaces has overwritten that of each
+    case $file in */all/*) ;; *) ! grep -qsx 0 "$file" || echo 1 >"$file" ;; esac
+  done <"$record/forwarding"
+  ! is_new modules br_netfilter || system modprobe -r br_netfilter 2>/dev/null
+}
