@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
@@ -19,9 +18,11 @@ func main() {
 	klog.SetLogger(logr.Discard()) // client-go logs what it also returns
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	p := &plugin{out: os.Stdout, now: time.Now, connect: connect}
-	if err := p.command().ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "kubectl fivespot:", printable(err.Error()))
+	p := &plugin{out: os.Stdout, screen: screenOf(os.Stdout), now: time.Now, connect: connect}
+	command := p.command()
+	command.SetArgs(arguments(os.Args))
+	if err := command.ExecuteContext(ctx); err != nil {
+		p.screen.failure(os.Stderr, err)
 		os.Exit(1) //nolint:gocritic // stop only detaches the signal handler
 	}
 }

@@ -11,11 +11,15 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
+func formats() []string { return []string{"table", "wide", "json", "yaml"} }
+
+func (p *plugin) structured() bool { return p.output == "json" || p.output == "yaml" }
+
 // print writes found in the format of the flag --output. table writes the table.
 func (p *plugin) print(found any, table func(io.Writer) error) error {
 	var out strings.Builder
 	write := table
-	if p.output != "table" {
+	if p.structured() {
 		write = func(to io.Writer) error {
 			encoder := json.NewEncoder(to)
 			encoder.SetIndent("", "  ")

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -31,6 +32,7 @@ const (
 // plugin holds the options and dependencies of one command.
 type plugin struct {
 	out     io.Writer
+	screen  screen
 	now     func() time.Time
 	connect func(clientcmd.ClientConfig) (client.Client, error)
 
@@ -42,15 +44,17 @@ type plugin struct {
 // command returns the root command. It has kubectl's own flags for cluster, user and namespace.
 func (p *plugin) command() *cobra.Command {
 	root := &cobra.Command{
-		Use:               "kubectl-fivespot",
-		Annotations:       map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl fivespot"},
-		Short:             "Show lent workstations, and return reclaimed ones to their schedules",
-		SilenceErrors:     true,
-		SilenceUsage:      true,
-		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
+		Use:           "kubectl-fivespot",
+		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl fivespot"},
+		Short:         "Show lent workstations, and return reclaimed ones to their schedules",
+		SilenceErrors: true,
+		SilenceUsage:  true,
 		PersistentPreRunE: func(*cobra.Command, []string) error {
-			if !slices.Contains([]string{"table", "json", "yaml"}, p.output) {
-				return fmt.Errorf("--output %s: choose table, json or yaml", p.output)
+			if p.output = strings.ToLower(p.output); !slices.Contains(formats(), p.output) {
+				return fmt.Errorf("--output %s: choose table, wide, json or yaml", p.output)
+			}
+			if p.output != "table" {
+				p.screen = 0
 			}
 			return nil
 		},
@@ -60,9 +64,10 @@ func (p *plugin) command() *cobra.Command {
 	flags := root.PersistentFlags()
 	flags.StringVar(&files.ExplicitPath, clientcmd.RecommendedConfigPathFlag, "", "Path to the kubeconfig file of the management cluster")
 	clientcmd.BindOverrideFlags(overrides, flags, clientcmd.RecommendedConfigOverrideFlags(""))
-	flags.StringVarP(&p.output, "output", "o", "table", "Format of the output: table, json or yaml")
+	flags.StringVarP(&p.output, "output", "o", "table", "Format of the output: table, wide, json or yaml")
 	p.config = clientcmd.NewNonInteractiveDeferredLoadingClientConfig(files, overrides)
 	root.AddCommand(p.statusCommand(), p.timelineCommand(), p.returnCommand(), p.previewCommand(), version.Command())
+	p.completeFlags(root)
 	return root
 }
 
@@ -85,7 +90,7 @@ func connect(from clientcmd.ClientConfig) (client.Client, error) {
 	config.QPS = -1 // the API server limits its clients itself
 	config.WarningHandlerWithContext = rest.NoWarnings{}
 	scheme := runtime.NewScheme()
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
+	if err := errors.Join(v1alpha1.AddToScheme(scheme), clientgoscheme.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
 	return client.New(config, client.Options{Scheme: scheme})
@@ -118,7 +123,7 @@ func (m machines) get(ctx context.Context, namespace, name string) (*v1alpha1.Sc
 	return sm, m.explain(err)
 }
 
-// list reads the ScheduledMachines that a selector matches. It is an error if there are none.
+// list reads the ScheduledMachines of the namespace. It is an error if a selector matches none.
 func (m machines) list(ctx context.Context, selector string) ([]v1alpha1.ScheduledMachine, error) {
 	matching, err := labels.Parse(selector)
 	if err != nil {
@@ -129,14 +134,19 @@ func (m machines) list(ctx context.Context, selector string) ([]v1alpha1.Schedul
 	switch {
 	case err != nil:
 		return nil, m.explain(err)
-	case len(found.Items) > 0:
-		return found.Items, nil
-	case selector != "":
+	case len(found.Items) == 0 && selector != "":
 		return nil, fmt.Errorf("no ScheduledMachine in %s matches the selector %s", m.place(), selector)
-	case m.namespace == "":
-		return nil, errors.New("there is no ScheduledMachine in any namespace")
 	}
-	return nil, fmt.Errorf("there is no ScheduledMachine in namespace %s; use -n for another namespace or -A for all", m.namespace)
+	return found.Items, nil
+}
+
+// writeEmpty writes what a table shows if there are no machines.
+func (m machines) writeEmpty(to io.Writer) error {
+	fmt.Fprintf(to, "There is no ScheduledMachine in %s.\n", m.place())
+	if m.namespace != "" {
+		fmt.Fprintln(to, "Use -n for another namespace or -A for all.")
+	}
+	return nil
 }
 
 func (m machines) place() string {

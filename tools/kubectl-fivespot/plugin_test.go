@@ -11,16 +11,19 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
 )
 
 // noon is a Thursday, in the zone of the user.
@@ -53,11 +56,30 @@ func reclaimed(at time.Time, reason string) func(*v1alpha1.ScheduledMachine) {
 	}
 }
 
-// run runs one command line at noon.
+func newAPI(objects ...client.Object) client.WithWatch {
+	scheme := runtime.NewScheme()
+	utilruntime.Must(errors.Join(v1alpha1.AddToScheme(scheme), corev1.AddToScheme(scheme)))
+	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.ScheduledMachine{}).Build()
+}
+
+func aroundPatches(api client.WithWatch, around func(patch func() error) error) client.Client {
+	return interceptor.NewClient(api, interceptor.Funcs{
+		Patch: func(ctx context.Context, c client.WithWatch, object client.Object, patch client.Patch, options ...client.PatchOption) error {
+			return around(func() error { return c.Patch(ctx, object, patch, options...) })
+		},
+	})
+}
+
+// run runs one command line at noon, with its output in a pipe.
 func run(t *testing.T, api client.Client, args ...string) (string, error) {
 	t.Helper()
+	return runOn(t, 0, api, args...)
+}
+
+func runOn(t *testing.T, s screen, api client.Client, args ...string) (string, error) {
+	t.Helper()
 	var out bytes.Buffer
-	p := &plugin{out: &out, now: func() time.Time { return noon }, connect: func(clientcmd.ClientConfig) (client.Client, error) { return api, nil }}
+	p := &plugin{out: &out, screen: s, now: func() time.Time { return noon }, connect: func(clientcmd.ClientConfig) (client.Client, error) { return api, nil }}
 	command := p.command()
 	command.SetArgs(append([]string{"--kubeconfig=/dev/null", "-n=team-a"}, args...))
 	err := command.ExecuteContext(t.Context())
@@ -75,9 +97,8 @@ func decode[T any](t *testing.T, api client.Client, args ...string) T {
 }
 
 func TestCommands_RejectInvalidArguments(t *testing.T) {
-	api := fakeapi.New(machine("ws-1"), machine("ws-2", reclaimed(noon, "process-match: java")))
+	api := newAPI(machine("ws-1"), machine("ws-2", reclaimed(noon, "process-match: java")))
 	for command, want := range map[string][]string{
-		"there is no ScheduledMachine in namespace team-b; use -n for another namespace or -A for all":          {"status", "-n=team-b"},
 		"there is no ScheduledMachine ws-9 in namespace team-a":                                                 {"timeline", "ws-9"},
 		"ScheduledMachine ws-1 in namespace team-a has no timeline, because it was never removed without drain": {"timeline", "ws-1"},
 		"no ScheduledMachine in namespace team-a matches the selector floor=2":                                  {"return", "-l=floor=2"},
@@ -87,7 +108,7 @@ func TestCommands_RejectInvalidArguments(t *testing.T) {
 		"no machine selected; give names, --selector, --program or --all":                                       {"return"},
 		"names cannot be combined with --selector, --program or --all":                                          {"return", "ws-1", "--all"},
 		"names cannot be combined with -A; use -n to choose a namespace":                                        {"return", "ws-1", "-A"},
-		"--output wide: choose table, json or yaml":                                                             {"status", "-o=wide"},
+		"--output xml: choose table, wide, json or yaml":                                                        {"status", "-o=xml"},
 	} {
 		out, err := run(t, api, want...)
 		require.EqualError(t, err, command)
@@ -99,7 +120,7 @@ func TestCommands_RejectInvalidArguments(t *testing.T) {
 
 // refusing returns an API server that answers every request with an error.
 func refusing(err error) client.Client {
-	return interceptor.NewClient(fakeapi.New(), interceptor.Funcs{
+	return interceptor.NewClient(newAPI(), interceptor.Funcs{
 		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 			return err
 		},
@@ -132,7 +153,7 @@ func TestConnect_RequiresKubeconfig(t *testing.T) {
 
 func TestOutput_HasNoTerminalSequences(t *testing.T) {
 	evil := "process-match: \x1b[2J\u009b31m\x7f\nws-9\tis free"
-	api := fakeapi.New(machine("ws-1", reclaimed(noon, evil), func(sm *v1alpha1.ScheduledMachine) {
+	api := newAPI(machine("ws-1", reclaimed(noon, evil), func(sm *v1alpha1.ScheduledMachine) {
 		sm.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAgentReady, Reason: v1alpha1.ReasonAlreadyRunning, Message: evil}}
 	}))
 	for _, command := range []string{"status", "preview", "timeline ws-1"} {
@@ -147,6 +168,6 @@ func TestOutput_HasNoTerminalSequences(t *testing.T) {
 }
 
 func TestUnknownCommand_SuggestsOnIndentedLine(t *testing.T) {
-	_, err := run(t, fakeapi.New(), "statu")
+	_, err := run(t, newAPI(), "statu")
 	require.Contains(t, printable(err.Error()), "Did you mean this?\n\tstatus\n")
 }

@@ -32,6 +32,7 @@ type result struct {
 	Name      string `json:"name"`
 	Returned  bool   `json:"returned"`
 	Message   string `json:"message"`
+	group     string
 }
 
 func (p *plugin) returnCommand() *cobra.Command {
@@ -39,10 +40,12 @@ func (p *plugin) returnCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "return (NAME... | -l SELECTOR | --program ENTRY | --all)",
 		Short: "Return machines to their schedules after a reclaim",
-		Long: `Return reclaimed machines to their schedules, regardless of spec.afterReclaim. A machine joins its cluster when its
-schedule is open and no program of its killIfCommands runs.`,
+		Long: `Return reclaimed machines to their schedules, regardless of spec.afterReclaim.
+A machine joins its cluster when its schedule is open and no program of its
+killIfCommands runs.`,
 		Example: `  kubectl fivespot return ws-1
   kubectl fivespot return -A --program java   # "java" was in killIfCommands by mistake`,
+		ValidArgsFunction: completeWith(p.machineNames),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			s.names = names
 			return p.returnMachines(cmd.Context(), s)
@@ -80,6 +83,9 @@ func (p *plugin) returnMachines(ctx context.Context, s selection) error {
 	selected, err := s.find(ctx, m)
 	errs := []error{err}
 	results := []result{}
+	if err == nil && len(selected) == 0 {
+		return p.print(results, m.writeEmpty)
+	}
 	for i := range selected {
 		done, err := p.release(ctx, m, &selected[i])
 		if err != nil {
@@ -89,17 +95,17 @@ func (p *plugin) returnMachines(ctx context.Context, s selection) error {
 		results = append(results, done)
 	}
 	if len(results) > 0 {
-		errs = append(errs, p.print(results, func(to io.Writer) error { return writeResults(to, results) }))
+		errs = append(errs, p.print(results, func(to io.Writer) error { return p.writeResults(to, results) }))
 	}
 	return errors.Join(errs...)
 }
 
-func writeResults(to io.Writer, results []result) error {
-	rows := [][]string{{"NAMESPACE", "NAME", "RESULT"}}
+func (p *plugin) writeResults(to io.Writer, results []result) error {
+	var notes []note
 	for _, r := range results {
-		rows = append(rows, []string{r.Namespace, r.Name, r.Message})
+		notes = append(notes, note{r.Namespace, r.Name, r.Message, r.group})
 	}
-	return table(to, rows)
+	return p.screen.notes(to, "RESULT", notes)
 }
 
 // find reads the selected machines. If some of them cannot be read, it returns the others and an
@@ -144,7 +150,8 @@ func (p *plugin) release(ctx context.Context, m machines, sm *v1alpha1.Scheduled
 		switch {
 		case !record.Holds():
 			state := strings.TrimSuffix(string(sm.Status.Phase)+", "+sm.Status.Message, ", ")
-			done.Message = "unchanged, because no reclaim holds it out: " + state
+			done.group = "unchanged, because no reclaim holds it out"
+			done.Message = done.group + ": " + state
 			return done, nil
 		case record.ID != shown.ID:
 			done.Message = "not returned, because it was reclaimed again meanwhile: " + record.Reason

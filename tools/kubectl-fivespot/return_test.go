@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
 )
 
 func stored(t *testing.T, api client.Client, name string) *v1alpha1.ScheduledMachine {
@@ -36,7 +35,7 @@ func TestReturn_IgnoresAfterReclaim(t *testing.T) {
 		"a schedule that a person disabled": {enabled: ptr.To(false), change: func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			api := fakeapi.New(machine("ws-1", reclaimed(hours(-1), "process-match: java"), tt.change))
+			api := newAPI(machine("ws-1", reclaimed(hours(-1), "process-match: java"), tt.change))
 			out, err := run(t, api, "return", "ws-1")
 			require.NoError(t, err)
 			require.Contains(t, out, "returned; joins ")
@@ -60,7 +59,7 @@ func TestReturn_SelectsMachines(t *testing.T) {
 		"everywhere": {[]string{"--all", "-A"}, []string{"ws-1", "ws-2", "ws-3"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			api := fakeapi.New(
+			api := newAPI(
 				machine("ws-1", reclaimed(noon, "process-match: java")),
 				machine("ws-2", reclaimed(noon, "process-match: java"), func(sm *v1alpha1.ScheduledMachine) { sm.Labels["floor"] = "2" }),
 				machine("ws-3", reclaimed(noon, "I need it")),
@@ -80,7 +79,7 @@ func TestReturn_SelectsMachines(t *testing.T) {
 
 func TestReturn_ExplainsUnchangedMachines(t *testing.T) {
 	active := machine("ws-2", func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase, sm.Status.Message = v1alpha1.PhaseActive, "" })
-	out, err := run(t, fakeapi.New(machine("ws-1"), active), "return", "ws-1", "ws-2")
+	out, err := run(t, newAPI(machine("ws-1"), active), "return", "ws-1", "ws-2")
 	require.NoError(t, err)
 	require.Contains(t, out, "ws-1   unchanged, because no reclaim holds it out: Inactive, Out of schedule\n")
 	require.Contains(t, out, "ws-2   unchanged, because no reclaim holds it out: Active\n")
@@ -91,7 +90,7 @@ func TestReturn_ExplainsUnchangedMachines(t *testing.T) {
 func changedBefore(t *testing.T, api client.WithWatch, change func(*v1alpha1.ScheduledMachine)) client.Client {
 	t.Helper()
 	first := true
-	return fakeapi.Writes(api, func(_ string, patch func() error) error {
+	return aroundPatches(api, func(patch func() error) error {
 		if first {
 			first = false
 			sm := stored(t, api, "ws-1")
@@ -103,7 +102,7 @@ func changedBefore(t *testing.T, api client.WithWatch, change func(*v1alpha1.Sch
 }
 
 func TestReturn_KeepsNewerReclaim(t *testing.T) {
-	api := fakeapi.New(machine("ws-1", reclaimed(noon, "process-match: java")))
+	api := newAPI(machine("ws-1", reclaimed(noon, "process-match: java")))
 	racing := changedBefore(t, api, func(sm *v1alpha1.ScheduledMachine) {
 		sm.Status.Reclaim.ID, sm.Status.Reclaim.Reason = "newer", "process-match: idea"
 	})
@@ -114,7 +113,7 @@ func TestReturn_KeepsNewerReclaim(t *testing.T) {
 }
 
 func TestReturn_RetriesAfterConflict(t *testing.T) {
-	api := fakeapi.New(machine("ws-1", reclaimed(noon, "process-match: java")))
+	api := newAPI(machine("ws-1", reclaimed(noon, "process-match: java")))
 	racing := changedBefore(t, api, func(sm *v1alpha1.ScheduledMachine) { sm.Status.Message = "a new message" })
 	out, err := run(t, racing, "return", "ws-1")
 	require.NoError(t, err)
@@ -124,9 +123,9 @@ func TestReturn_RetriesAfterConflict(t *testing.T) {
 
 func TestReturn_ContinuesAfterError(t *testing.T) {
 	held := reclaimed(noon, "process-match: java")
-	api := fakeapi.New(machine("ws-1", held), machine("ws-2", held))
+	api := newAPI(machine("ws-1", held), machine("ws-2", held))
 	refused := false
-	refusing := fakeapi.Writes(api, func(_ string, patch func() error) error {
+	refusing := aroundPatches(api, func(patch func() error) error {
 		if !refused {
 			refused = true
 			return apierrors.NewForbidden(schema.GroupResource{Resource: "scheduledmachines"}, "ws-1", errors.New(`User "owner" cannot patch`))

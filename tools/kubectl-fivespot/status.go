@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
@@ -20,6 +21,8 @@ import (
 type statusResult struct {
 	Phases map[v1alpha1.Phase]int `json:"phases"`
 	Left   []removedMachine       `json:"left"`
+	// Errors are the machines in the phase Error.
+	Errors []note `json:"errors"`
 }
 
 // removedMachine is a machine that was removed without drain.
@@ -37,9 +40,10 @@ type removedMachine struct {
 func (p *plugin) statusCommand() *cobra.Command {
 	return p.inAllNamespaces(&cobra.Command{
 		Use:   "status",
-		Short: "Count the machines by phase, and show which left today, why, and when each returns",
-		Long: `Count the machines by phase. Then show those that were removed without drain today, or earlier and are still out: when
-each left, why, and when it returns.`,
+		Short: "Show phases, errors, and the machines that left today",
+		Long: `Count the machines by phase. Then show those that were removed without drain
+today, or earlier and are still out: when each left, why, and when it returns.
+Then show those in the phase Error. -o wide also lists every machine.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return p.status(cmd.Context()) },
 	})
@@ -55,18 +59,34 @@ func (p *plugin) status(ctx context.Context) error {
 		return err
 	}
 	found := newStatusResult(all, p.now())
-	return p.print(found, found.write)
+	if len(all) == 0 {
+		return p.print(found, m.writeEmpty)
+	}
+	return p.print(found, func(to io.Writer) error {
+		if err := found.write(to, p.screen); err != nil || p.output != "wide" {
+			return err
+		}
+		rows := [][]string{{"NAMESPACE", "NAME", "CLUSTER", "PHASE", "MESSAGE"}}
+		for _, sm := range all {
+			rows = append(rows, []string{sm.Namespace, sm.Name, sm.Spec.ClusterName, string(cmp.Or(sm.Status.Phase, v1alpha1.PhasePending)), sm.Status.Message})
+		}
+		fmt.Fprintln(to)
+		return table(to, rows)
+	})
 }
 
 // newStatusResult counts the machines by phase. It collects those that were removed without drain
 // today, or earlier and are still out.
 func newStatusResult(machines []v1alpha1.ScheduledMachine, now time.Time) statusResult {
-	found := statusResult{Phases: map[v1alpha1.Phase]int{}, Left: []removedMachine{}}
+	found := statusResult{Phases: map[v1alpha1.Phase]int{}, Left: []removedMachine{}, Errors: []note{}}
 	year, month, day := now.Date()
 	midnight := time.Date(year, month, day, 0, 0, 0, 0, now.Location())
 	for i := range machines {
 		sm := &machines[i]
 		found.Phases[cmp.Or(sm.Status.Phase, v1alpha1.PhasePending)]++
+		if sm.Status.Phase == v1alpha1.PhaseError {
+			found.Errors = append(found.Errors, errorOf(sm))
+		}
 		last := lastRemoval(&sm.Status)
 		if last == nil || last.ObservedAt.Time.Before(midnight) && !sm.Status.Reclaim.Holds() && !sm.Spec.KillSwitch {
 			continue
@@ -79,7 +99,15 @@ func newStatusResult(machines []v1alpha1.ScheduledMachine, now time.Time) status
 	return found
 }
 
-func (f statusResult) write(to io.Writer) error {
+func errorOf(sm *v1alpha1.ScheduledMachine) note {
+	found := note{Namespace: sm.Namespace, Name: sm.Name, Message: sm.Status.Message}
+	if ready := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
+		found.group = ready.Reason
+	}
+	return found
+}
+
+func (f statusResult) write(to io.Writer, s screen) error {
 	phases := [][]string{{"PHASE", "MACHINES"}}
 	for _, phase := range slices.Sorted(maps.Keys(f.Phases)) {
 		phases = append(phases, []string{string(phase), strconv.Itoa(f.Phases[phase])})
@@ -87,16 +115,28 @@ func (f statusResult) write(to io.Writer) error {
 	if err := table(to, phases); err != nil {
 		return err
 	}
+	if err := f.writeLeft(to, s); err != nil || len(f.Errors) == 0 {
+		return err
+	}
+	fmt.Fprintln(to)
+	return s.notes(to, "ERROR", f.Errors)
+}
+
+func (f statusResult) writeLeft(to io.Writer, s screen) error {
 	if len(f.Left) == 0 {
 		_, err := fmt.Fprintln(to, "\nNo machine was reclaimed today.")
 		return err
+	}
+	fmt.Fprintln(to)
+	if s > 0 && len(f.Left) > screenRows {
+		fmt.Fprintf(to, "The last %d of %d machines that left; -o wide shows all:\n", screenRows/2, len(f.Left))
+		f.Left = f.Left[len(f.Left)-screenRows/2:]
 	}
 	left := [][]string{{"NAMESPACE", "NAME", "LEFT", "REASON", "RETURNS"}}
 	for _, d := range f.Left {
 		left = append(left, []string{d.Namespace, d.Name, d.LeftAt.Format(minutes), d.Reason, d.Returns})
 	}
-	fmt.Fprintln(to)
-	return table(to, left)
+	return s.table(to, left)
 }
 
 // returns returns when a removed machine may join again, if that is known, and a text for the

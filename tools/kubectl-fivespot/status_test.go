@@ -8,14 +8,13 @@ import (
 	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
 )
 
 func TestStatus_ShowsPhasesAndRemovedMachines(t *testing.T) {
 	released := func(sm *v1alpha1.ScheduledMachine) {
 		sm.Status.Phase, sm.Status.Reclaim.ReleasedAt = v1alpha1.PhaseInactive, &metav1.MicroTime{Time: noon}
 	}
-	api := fakeapi.New(
+	api := newAPI(
 		machine("new", func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase = "" }),
 		machine("ws-1"),
 		machine("ws-2", reclaimed(hours(-2), "process-match: java")),
@@ -46,7 +45,7 @@ team-a      ws-2   2026-12-17 10:00   process-match: java   2026-12-17 22:00
 func TestStatus_CoversAllNamespaces(t *testing.T) {
 	elsewhere := machine("ws-1")
 	elsewhere.Namespace = "team-b"
-	api := fakeapi.New(machine("ws-1"), elsewhere)
+	api := newAPI(machine("ws-1"), elsewhere)
 	require.Equal(t, 1, decode[statusResult](t, api, "status").Phases["Inactive"])
 	require.Equal(t, 2, decode[statusResult](t, api, "status", "-A").Phases["Inactive"])
 	out, err := run(t, api, "status")
@@ -83,14 +82,14 @@ func TestPreview_ShowsMatchingMachines(t *testing.T) {
 			sm.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAgentReady, Status: metav1.ConditionTrue, Reason: reason, Message: message}}
 		}
 	}
-	api := fakeapi.New(machine("ws-1", agent(v1alpha1.ReasonArmed, "armed")), machine("ws-2", agent(v1alpha1.ReasonAlreadyRunning, "java runs")), machine("ws-3"))
+	api := newAPI(machine("ws-1", agent(v1alpha1.ReasonArmed, "armed")), machine("ws-2", agent(v1alpha1.ReasonAlreadyRunning, "java runs")), machine("ws-3"))
 	out, err := run(t, api, "preview")
 	require.NoError(t, err)
 	require.Equal(t, "NAMESPACE   NAME   MESSAGE\nteam-a      ws-2   java runs\n", out)
-	require.Equal(t, []match{{"team-a", "ws-2", "java runs"}}, decode[[]match](t, api, "preview"))
+	require.Equal(t, []note{{Namespace: "team-a", Name: "ws-2", Message: "java runs"}}, decode[[]note](t, api, "preview"))
 
-	out, err = run(t, fakeapi.New(machine("ws-1")), "preview")
+	out, err = run(t, newAPI(machine("ws-1")), "preview")
 	require.NoError(t, err)
 	require.Equal(t, "No newly added entry of killIfCommands matches a running program.\n", out)
-	require.Empty(t, decode[[]match](t, fakeapi.New(machine("ws-1")), "preview"))
+	require.Empty(t, decode[[]note](t, newAPI(machine("ws-1")), "preview"))
 }

@@ -13,12 +13,25 @@ import (
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/timeline"
 )
 
+// requestDelayLimit is the longest time between a request and its observation that counts as part of
+// the removal. Only the request is dated by the workstation, whose clock can be hours behind.
+const requestDelayLimit = 2 * time.Second
+
 // removal is a removal without drain and its reason.
 type removal struct {
 	*v1alpha1.Removal
 	reason string
-	// start is when the Node requested the removal, or the controller observed the kill switch.
-	start time.Time
+	// requested is when the Node requested the removal, or the controller observed the kill switch.
+	requested time.Time
+}
+
+// start returns the time of the request if the controller's clock confirms it, and otherwise that
+// of the observation.
+func (r *removal) start() time.Time {
+	if delay := r.ObservedAt.Sub(r.requested); delay < 0 || delay > requestDelayLimit {
+		return r.ObservedAt.Time
+	}
+	return r.requested
 }
 
 // lastRemoval returns the last removal without drain, or nil.
@@ -26,9 +39,9 @@ func lastRemoval(status *v1alpha1.ScheduledMachineStatus) *removal {
 	reclaim, termination := status.Reclaim, status.Termination
 	switch {
 	case reclaim != nil && (termination == nil || !reclaim.ObservedAt.Before(&termination.ObservedAt)):
-		return &removal{Removal: &reclaim.Removal, reason: reclaim.Reason, start: reclaim.RequestedAt.Time}
+		return &removal{Removal: &reclaim.Removal, reason: reclaim.Reason, requested: reclaim.RequestedAt.Time}
 	case termination != nil:
-		return &removal{Removal: termination, reason: "spec.killSwitch", start: termination.ObservedAt.Time}
+		return &removal{Removal: termination, reason: "spec.killSwitch", requested: termination.ObservedAt.Time}
 	}
 	return nil
 }
@@ -40,6 +53,8 @@ type timelineResult struct {
 	Node      string    `json:"node"`
 	Reason    string    `json:"reason"`
 	Start     time.Time `json:"start"`
+	// RequestedAt is by the clock of the workstation.
+	RequestedAt time.Time `json:"requestedAt"`
 	// Complete is false until the Machine no longer exists. Most steps are stored then.
 	Complete bool   `json:"complete"`
 	Steps    []step `json:"steps"`
@@ -56,8 +71,9 @@ func (p *plugin) timelineCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "timeline NAME",
 		Short: "Show how long each step of a machine's last removal took",
-		Long: `Show the steps of a machine's last removal without drain, in milliseconds since its Node requested it, or since the
-controller observed spec.killSwitch.`,
+		Long: `Show the steps of a machine's last removal without drain, in milliseconds since
+its Node requested it, or since the controller observed spec.killSwitch.`,
+		ValidArgsFunction: completeWith(p.machineNames),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if len(names) != 1 {
 				return errors.New("give the name of one machine, for example: kubectl fivespot timeline ws-1")
@@ -82,17 +98,21 @@ func (p *plugin) timeline(ctx context.Context, name string) error {
 	}
 	steps := timeline.Steps(last.Removal)
 	found := timelineResult{
-		Namespace: sm.Namespace, Name: sm.Name, Node: last.NodeName, Reason: last.reason, Start: last.start, Complete: last.MachineGoneAt != nil,
+		Namespace: sm.Namespace, Name: sm.Name, Node: last.NodeName, Reason: last.reason,
+		Start: last.start(), RequestedAt: last.requested, Complete: last.MachineGoneAt != nil,
 	}
 	for _, s := range steps {
-		found.Steps = append(found.Steps, step{Name: s.Name, Milliseconds: s.At.Sub(last.start).Milliseconds(), At: s.At})
+		found.Steps = append(found.Steps, step{Name: s.Name, Milliseconds: s.At.Sub(found.Start).Milliseconds(), At: s.At})
 	}
 	return p.print(found, func(to io.Writer) error {
-		fmt.Fprintf(to, "Node %s left on %s (%s):\n", last.NodeName, last.start.In(p.now().Location()).Format(minutes), oneLine(last.reason))
-		if err := timeline.Write(to, last.start, steps); err != nil || found.Complete {
+		p.screen.wrap(to, "", fmt.Sprintf("Node %s left on %s (%s):", last.NodeName, found.Start.In(p.now().Location()).Format(minutes), last.reason))
+		if earlier := found.Start.Sub(last.requested); earlier > 0 {
+			p.screen.wrap(to, "  ", fmt.Sprintf("The request is dated %s earlier: the workstation's clock is behind, or the request had to wait.", earlier.Round(time.Second)))
+		}
+		if err := timeline.Write(to, found.Start, steps); err != nil || found.Complete {
 			return err
 		}
-		_, err := fmt.Fprintln(to, "The Machine is still being deleted. The remaining steps are shown when it is gone.")
-		return err
+		p.screen.wrap(to, "", "The Machine is still being deleted. The remaining steps are shown when it is gone.")
+		return nil
 	})
 }

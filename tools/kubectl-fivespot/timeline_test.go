@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
 )
 
 func TestTimeline_ShowsStepsSinceTheRequest(t *testing.T) {
@@ -16,7 +15,7 @@ func TestTimeline_ShowsStepsSinceTheRequest(t *testing.T) {
 		sm.Status.Reclaim.NodeDeletedAt = &metav1.MicroTime{Time: noon.Add(50 * time.Millisecond)}
 		sm.Status.Reclaim.MachineGoneAt = &metav1.MicroTime{Time: noon.Add(4 * time.Second)}
 	}
-	api := fakeapi.New(machine("ws-1", reclaimed(noon, "process-match: java"), done), machine("ws-2", reclaimed(noon, "process-match: java")))
+	api := newAPI(machine("ws-1", reclaimed(noon, "process-match: java"), done), machine("ws-2", reclaimed(noon, "process-match: java")))
 	out, err := run(t, api, "timeline", "ws-1")
 	require.NoError(t, err)
 	require.Contains(t, out, "Node ws-1 left on 2026-12-17 12:00 (process-match: java):\n  observed              10 ms  █\n  Node gone             50 ms  █\n")
@@ -43,4 +42,16 @@ func TestLastRemoval_IsTheLaterOne(t *testing.T) {
 	}
 	require.Equal(t, "spec.killSwitch", lastRemoval(&v1alpha1.ScheduledMachineStatus{Termination: &v1alpha1.Removal{}}).reason)
 	require.Equal(t, "java", lastRemoval(&v1alpha1.ScheduledMachineStatus{Reclaim: reclaim}).reason)
+}
+
+func TestTimeline_IgnoresWrongClockOfWorkstation(t *testing.T) {
+	for _, offset := range []float64{-6, -0.01, 6} {
+		api := newAPI(machine("ws-1", reclaimed(noon, "java"), func(sm *v1alpha1.ScheduledMachine) { sm.Status.Reclaim.RequestedAt.Time = hours(offset) }))
+		out, err := run(t, api, "timeline", "ws-1")
+		require.NoError(t, err)
+		require.Regexp(t, `(?s)left on 2026-12-17 12:00.*observed +0 ms`, out)
+		if offset < 0 {
+			require.Contains(t, out, "clock is behind")
+		}
+	}
 }
