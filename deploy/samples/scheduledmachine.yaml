@@ -13,8 +13,8 @@ spec:
     windows:
       - {daysOfWeek: [mon-fri], hoursOfDay: ["19-6"]}
       - {daysOfWeek: [sat-sun], hoursOfDay: ["0-23"]}
-    # Dates on which the machine is not lent.
-    except: [2026-12-24, 2026-12-31/2027-01-02]
+    # Dates on which the machine is not lent:
+    # except: ["2027-12-24", "2027-12-31/2028-01-02"]
     timezone: Europe/Zurich
   # If empty, no agent is installed and requests are ignored. Use names of programs, not of
   # runtimes: "java" matches any JVM. The arguments are searched, too, so "idea" also matches

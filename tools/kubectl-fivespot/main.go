@@ -1,5 +1,5 @@
-// The program kubectl-fivespot is a kubectl plugin. It shows lent workstations and returns
-// reclaimed ones to their schedules, with the user's own kubeconfig and rights.
+// The program kubectl-fivespot is a kubectl plugin. It lends, checks and shows workstations, and
+// returns reclaimed ones to their schedules, with the user's own kubeconfig and rights.
 package main
 
 import (

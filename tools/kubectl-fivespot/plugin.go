@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +47,7 @@ func (p *plugin) command() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "kubectl-fivespot",
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl fivespot"},
-		Short:         "Show lent workstations, and return reclaimed ones to their schedules",
+		Short:         "Lend workstations, check and show them, and return reclaimed ones",
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		PersistentPreRunE: func(*cobra.Command, []string) error {
@@ -66,7 +67,7 @@ func (p *plugin) command() *cobra.Command {
 	clientcmd.BindOverrideFlags(overrides, flags, clientcmd.RecommendedConfigOverrideFlags(""))
 	flags.StringVarP(&p.output, "output", "o", "table", "Format of the output: table, wide, json or yaml")
 	p.config = clientcmd.NewNonInteractiveDeferredLoadingClientConfig(files, overrides)
-	root.AddCommand(p.statusCommand(), p.timelineCommand(), p.returnCommand(), p.previewCommand(), version.Command())
+	root.AddCommand(p.checkCommand(), p.lendCommand(), p.statusCommand(), p.timelineCommand(), p.returnCommand(), p.previewCommand(), version.Command())
 	p.completeFlags(root)
 	return root
 }
@@ -77,8 +78,10 @@ func (p *plugin) inAllNamespaces(command *cobra.Command) *cobra.Command {
 	return command
 }
 
-// connect returns a client for the API server in the kubeconfig.
-func connect(from clientcmd.ClientConfig) (client.Client, error) {
+// requestTimeout applies without --request-timeout.
+const requestTimeout = time.Minute
+
+func restConfig(from clientcmd.ClientConfig) (*rest.Config, error) {
 	config, err := from.ClientConfig()
 	if clientcmd.IsEmptyConfig(err) {
 		return nil, fmt.Errorf("the kubeconfig is missing or has no current context (%s); set KUBECONFIG or --kubeconfig to that of the management cluster",
@@ -89,6 +92,16 @@ func connect(from clientcmd.ClientConfig) (client.Client, error) {
 	}
 	config.QPS = -1 // the API server limits its clients itself
 	config.WarningHandlerWithContext = rest.NoWarnings{}
+	config.Timeout = cmp.Or(config.Timeout, requestTimeout)
+	return config, nil
+}
+
+// connect returns a client for the API server in the kubeconfig.
+func connect(from clientcmd.ClientConfig) (client.Client, error) {
+	config, err := restConfig(from)
+	if err != nil {
+		return nil, err
+	}
 	scheme := runtime.NewScheme()
 	if err := errors.Join(v1alpha1.AddToScheme(scheme), clientgoscheme.AddToScheme(scheme)); err != nil {
 		return nil, err

@@ -163,7 +163,7 @@ func (p *plugin) release(ctx context.Context, m machines, sm *v1alpha1.Scheduled
 		}
 		err = m.Patch(ctx, sm, client.RawPatch(types.MergePatchType, patch))
 		if err == nil {
-			_, when := joins(&sm.Spec, p.now(), p.now())
+			_, when := joins(sm, p.now(), p.now())
 			done.Returned, done.Message = true, "returned; joins "+when
 			return done, nil
 		}
@@ -184,7 +184,7 @@ func releasePatch(sm *v1alpha1.ScheduledMachine) ([]byte, error) {
 		"annotations":     map[string]any{v1alpha1.ReleaseAnnotation: sm.Status.Reclaim.ID},
 	}}
 	if sm.ScheduleDisabledByReclaim() {
-		patch["spec"] = map[string]any{"schedule": map[string]any{"enabled": true}}
+		patch["spec"] = sm.Spec.EnabledPatch(true)
 	}
 	return json.Marshal(patch)
 }

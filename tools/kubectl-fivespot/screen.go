@@ -69,6 +69,9 @@ func (s screen) table(to io.Writer, rows [][]string) error {
 // wrap writes text after start, and indents further lines to the same column.
 func (s screen) wrap(to io.Writer, start, text string) {
 	indent := strings.Repeat(" ", utf8.RuneCountInString(start))
+	if slices.ContainsFunc(strings.Fields(text), func(word string) bool { return len(indent+word) > int(s) }) {
+		indent = "    " // room for a name of 63 characters
+	}
 	line := start
 	for i, word := range strings.Fields(text) {
 		switch {

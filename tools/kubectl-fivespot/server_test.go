@@ -18,6 +18,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 )
 
 // server is a real API server. In namespace team-a, the owner only has the role
@@ -34,13 +35,7 @@ func TestCommands_OnAPIServer(t *testing.T) {
 	_, err := s.run(t, "status")
 	require.EqualError(t, err, "this cluster does not serve ScheduledMachines; choose the management cluster with --context or --kubeconfig")
 
-	for _, args := range [][]string{
-		{"apply", "--server-side", "-f", "deploy/crds/5spot.finos.org_scheduledmachines.yaml", "-f", "deploy/controller/rbac/scheduledmachine-edit.yaml"},
-		{"wait", "--for=condition=Established", "crd/scheduledmachines.5spot.finos.org"},
-	} {
-		_, err := cp.RunKubectl(t.Context(), args...)
-		require.NoError(t, err)
-	}
+	firstHour(t, s, cp)
 	for _, namespace := range []string{"team-a", "team-b"} {
 		require.NoError(t, s.admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
 		s.reclaimed(t, namespace)
@@ -55,12 +50,17 @@ func TestCommands_OnAPIServer(t *testing.T) {
 		return err == nil
 	}, time.Minute, 50*time.Millisecond, "the role has no effect")
 
-	out, err := s.run(t, "return", "-n=team-a", "ws-1")
+	out, err := s.run(t, "check", "-n=team-a", "--probe-hosts=false")
+	require.NoError(t, err, out)
+	require.Contains(t, out, "not checked: no permission to read Secrets")
+	require.Contains(t, out, "you may not lend machines")
+
+	out, err = s.run(t, "return", "-n=team-a", "ws-1")
 	require.NoError(t, err)
 	require.Contains(t, out, "returned; joins now")
 	sm := s.stored(t, "team-a")
 	require.Equal(t, "r-1", sm.Annotations[v1alpha1.ReleaseAnnotation])
-	require.True(t, *sm.Spec.Schedule.Enabled)
+	require.True(t, sm.Spec.IsEnabled())
 
 	for _, denied := range []struct {
 		args   []string
@@ -80,7 +80,7 @@ func TestCommands_OnAPIServer(t *testing.T) {
 
 func start(t *testing.T) (*server, *controlplane.ControlPlane) {
 	t.Helper()
-	cp := controlplane.ForTest(t, controlplane.Options{})
+	cp := controlplane.ForTest(t, controlplane.Options{CAPI: true, CRDs: []string{stubk0smotron.CRDDirectory()}})
 	scheme := runtime.NewScheme()
 	require.NoError(t, clientgoscheme.AddToScheme(scheme))
 	require.NoError(t, v1alpha1.AddToScheme(scheme))

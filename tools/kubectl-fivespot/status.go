@@ -147,27 +147,33 @@ func returns(sm *v1alpha1.ScheduledMachine, now time.Time) (*time.Time, string) 
 	case sm.Status.Phase == v1alpha1.PhaseActive || !record.Holds() && sm.Status.NodeRef != nil:
 		return nil, "is back"
 	case !record.Holds():
-		return joins(&sm.Spec, now, now)
+		return joins(sm, now, now)
 	case !sm.Spec.Returns() || record.ReturnsAt == nil:
 		return nil, "with kubectl fivespot return"
 	}
-	return joins(&sm.Spec, record.ReturnsAt.Time, now)
+	return joins(sm, record.ReturnsAt.Time, now)
 }
 
 // joins returns the first time, not before from, at which the spec allows the machine to join, and
 // a text for the table.
-func joins(spec *v1alpha1.ScheduledMachineSpec, from, now time.Time) (*time.Time, string) {
+func joins(sm *v1alpha1.ScheduledMachine, from, now time.Time) (*time.Time, string) {
+	spec := &sm.Spec
 	if spec.KillSwitch {
 		return nil, "when spec.killSwitch is false"
 	}
-	if enabled := spec.Schedule.Enabled; enabled != nil && !*enabled {
-		return nil, "when spec.schedule.enabled is true"
+	if field := spec.DisabledBy(); field != "" {
+		return nil, "when " + field + " is true"
 	}
 	parsed, err := schedule.Parse(spec.Schedule)
 	if err != nil {
 		return nil, "when spec.schedule is corrected"
 	}
 	at, ok := parsed.FirstActive(from)
+	if !ok && spec.Schedule.IsReference() {
+		if at, ok = firstActiveByStatus(&sm.Status, from, now); !ok {
+			return nil, "from " + from.In(now.Location()).Format(minutes) + ", when " + spec.Schedule.Name + " is active"
+		}
+	}
 	if !ok {
 		return nil, "never: its schedule does not open again"
 	}
@@ -176,4 +182,15 @@ func joins(spec *v1alpha1.ScheduledMachineSpec, from, now time.Time) (*time.Time
 		return &at, at.Format(minutes)
 	}
 	return &at, "now"
+}
+
+// firstActiveByStatus stands in for a referenced schedule, which owners may not read.
+func firstActiveByStatus(status *v1alpha1.ScheduledMachineStatus, from, now time.Time) (time.Time, bool) {
+	if status.InSchedule && (!from.After(now) || status.NextCleanup != nil && status.NextCleanup.After(from)) {
+		return from, true
+	}
+	if next := status.NextActivation; next != nil && !next.Time.Before(from) {
+		return next.Time, true
+	}
+	return time.Time{}, false
 }

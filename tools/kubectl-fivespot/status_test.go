@@ -54,13 +54,19 @@ func TestStatus_CoversAllNamespaces(t *testing.T) {
 }
 
 func TestReturns_ExplainsWait(t *testing.T) {
+	nights := v1alpha1.Schedule{APIVersion: "spotschedules.5spot.finos.org/v1alpha1", Kind: "TimeBasedSpotSchedule", Name: "nights"}
 	for want, change := range map[string]func(*v1alpha1.ScheduledMachine){
-		"is back":                                 func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase = v1alpha1.PhaseActive },
-		"with kubectl fivespot return":            func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.DisableSchedule },
-		"when spec.killSwitch is false":           func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true },
-		"when spec.schedule.enabled is true":      func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
-		"when spec.schedule is corrected":         func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Timezone = "Mars" },
-		"never: its schedule does not open again": func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule = v1alpha1.Schedule{Cron: "* * 30 2 *"} },
+		"is back":                                      func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase = v1alpha1.PhaseActive },
+		"with kubectl fivespot return":                 func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.DisableSchedule },
+		"when spec.killSwitch is false":                func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true },
+		"when spec.schedule.enabled is true":           func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
+		"when spec.schedule is corrected":              func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Timezone = "Mars" },
+		"never: its schedule does not open again":      func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule = v1alpha1.Schedule{Cron: "* * 30 2 *"} },
+		"when spec.enabled is true":                    func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = ptr.To(false) },
+		"from 2026-12-17 22:00, when nights is active": func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule = nights },
+		"2026-12-17 23:00": func(sm *v1alpha1.ScheduledMachine) {
+			sm.Spec.Schedule, sm.Status.NextActivation = nights, &metav1.Time{Time: hours(11)}
+		},
 		"now": func(sm *v1alpha1.ScheduledMachine) {
 			sm.Status.Reclaim.ReturnsAt.Time, sm.Spec.Schedule.HoursOfDay = hours(-1), []string{"0-23"}
 		},

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"k8s.io/client-go/kubernetes"
+
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
+)
+
+func (p *plugin) checkCommand() *cobra.Command {
+	command := &cobra.Command{
+		Use:   "check",
+		Short: "Check clusters and machines, before or after the installation",
+		Long: `Check the management cluster, and the child clusters and machines of the
+namespace. Each result is ok, warning or error, with the next step. Nothing is
+changed. The exit code is 1 if there is an error, and otherwise 0.`,
+		Args: cobra.NoArgs,
+	}
+	bundle := command.Flags().String("bundle", "", "Write a .tar.gz for a bug report, without secrets")
+	probe := command.Flags().Bool("probe-hosts", true, "Connect to the SSH port of each host")
+	command.RunE = func(cmd *cobra.Command, _ []string) error {
+		checker, err := p.checker(*probe)
+		if err != nil {
+			return err
+		}
+		report := checker.Run(cmd.Context())
+		err = p.print(report, func(to io.Writer) error { return p.writeReport(to, report) })
+		if err == nil && *bundle != "" {
+			err = writeBundle(cmd, checker, report, *bundle)
+		}
+		if err == nil && report.Level == check.Error {
+			return errors.New("the check found errors")
+		}
+		return err
+	}
+	return p.inAllNamespaces(command)
+}
+
+func (p *plugin) checker(probe bool) (*check.Checker, error) {
+	m, err := p.machines(viewRole)
+	if err != nil {
+		return nil, err
+	}
+	config, err := restConfig(p.config)
+	if err != nil {
+		return nil, err
+	}
+	checker := &check.Checker{Client: m, Namespace: m.namespace, Now: p.now()}
+	if probe {
+		checker.Probe = hostprobe.SSH
+	}
+	checker.API, err = kubernetes.NewForConfig(config)
+	return checker, err
+}
+
+func (p *plugin) writeReport(to io.Writer, report check.Report) error {
+	s, list := cmp.Or(p.screen, 80), some
+	if p.output == "wide" {
+		s, list = 0, func(names []string) string { return strings.Join(names, ", ") }
+	}
+	for _, f := range report.Findings {
+		if len(f.Objects) > 0 {
+			f.Message += " (" + list(f.Objects) + ")"
+		}
+		s.wrap(to, fmt.Sprintf("%-8s %-12s", f.Level, f.Check), f.Message)
+		if f.Next != "" {
+			// Not wrapped, so that a command can be copied.
+			fmt.Fprintf(to, "%9snext: %s\n", "", oneLine(f.Next))
+		}
+	}
+	return nil
+}
+
+func writeBundle(cmd *cobra.Command, checker *check.Checker, report check.Report, path string) error {
+	var bundle bytes.Buffer
+	if err := checker.Bundle(cmd.Context(), &bundle, report); err != nil {
+		return err
+	}
+	if err := os.WriteFile(path, bundle.Bytes(), 0o600); err != nil {
+		return fmt.Errorf("--bundle: %w", err)
+	}
+	cmd.PrintErrf("Wrote %s. It has addresses and reclaims: read it before you share it.\n", path)
+	return nil
+}

@@ -1,0 +1,130 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+)
+
+const childTimeout = 20 * time.Second
+
+// child is a child cluster with one of its kubeconfigs.
+type child struct {
+	namespace, name string
+	// reference is spec.kubeconfigSecretRef, or zero.
+	reference v1alpha1.SecretKeyReference
+}
+
+func (c *Checker) listOfCAPI(ctx context.Context, kind string) ([]unstructured.Unstructured, error) {
+	version, err := capi.Discover(c.Client.RESTMapper())
+	if err != nil {
+		return nil, err
+	}
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(schema.GroupVersionKind{Group: capi.Group, Version: string(version), Kind: kind + "List"})
+	err = c.Client.List(ctx, list, client.InNamespace(c.Namespace))
+	return list.Items, err
+}
+
+// children checks the clusters that machines are lent to or, before the first machine, all.
+func (c *Checker) children(ctx context.Context) []Finding {
+	clusters, err := c.listOfCAPI(ctx, "Cluster")
+	if meta.IsNoMatchError(err) {
+		return nil // reported with the providers
+	} else if err != nil {
+		return unreadable("Clusters", err)
+	}
+	var existing, used []child
+	for _, cluster := range clusters {
+		existing = append(existing, child{namespace: cluster.GetNamespace(), name: cluster.GetName()})
+	}
+	for _, sm := range c.machines {
+		if of := (child{sm.Namespace, sm.Spec.ClusterName, *cmp.Or(sm.Spec.KubeconfigSecretRef, &v1alpha1.SecretKeyReference{})}); !slices.Contains(used, of) {
+			used = append(used, of)
+		}
+	}
+	if len(used) == 0 {
+		used = existing
+	}
+	if len(used) == 0 {
+		return warning("no Cluster in "+c.place(), "use -n or -A, or create one: see docs/tutorial.md")
+	}
+	return each(used, func(of *child) []Finding {
+		found := failure("the Cluster does not exist", "create it, or create its machines with another spec.clusterName")
+		if slices.Contains(existing, child{namespace: of.namespace, name: of.name}) {
+			found = c.kubeconfig(ctx, *of)
+		}
+		return about(found, c.name(of.namespace, of.name))
+	})
+}
+
+func (c *Checker) kubeconfig(ctx context.Context, of child) []Finding {
+	name, key := cmp.Or(of.reference.Name, of.name+"-kubeconfig"), cmp.Or(of.reference.Key, childcluster.SecretKey)
+	secret := &corev1.Secret{}
+	switch err := c.Client.Get(ctx, client.ObjectKey{Namespace: of.namespace, Name: name}, secret); {
+	case apierrors.IsNotFound(err):
+		return failure("the Secret "+name+" does not exist", "wait for the control plane: clusterctl describe cluster")
+	case err != nil:
+		return unreadable("kubeconfig Secrets", err)
+	case of.reference.Name == "" && secret.Type != childcluster.SecretType:
+		return failure("the Secret "+name+" does not have the type "+childcluster.SecretType, "delete it if Cluster API did not create it")
+	}
+	found, err := inspectChild(ctx, secret.Data[key])
+	switch err = childcluster.Explain(err); {
+	case errors.Is(err, childcluster.ErrNotAnswering):
+		return warning("not checked: the API server does not answer this computer", "run the check from a network that reaches it")
+	case err != nil:
+		return failure(err.Error(), "correct the Secret "+name)
+	}
+	return found
+}
+
+// inspectChild treats the kubeconfig as the controller does: a tenant could otherwise run programs and
+// read files on the administrator's computer.
+func inspectChild(ctx context.Context, kubeconfig []byte) ([]Finding, error) {
+	ctx, cancel := context.WithTimeout(ctx, childTimeout)
+	defer cancel()
+	config, httpClient, err := childcluster.Direct(ctx, kubeconfig)
+	if err != nil {
+		return nil, err
+	}
+	config.ContentType, config.WarningHandlerWithContext = runtime.ContentTypeProtobuf, rest.NoWarnings{}
+	api, err := kubernetes.NewForConfigAndClient(config, httpClient)
+	if err != nil {
+		return nil, err
+	}
+	found, err := kubernetesVersion(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	installer, err := api.AppsV1().DaemonSets(reclaim.Namespace).Get(ctx, "5spot-reclaim-agent", metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		return append(found, warning("the agent is not installed", installChild)...), nil
+	case apierrors.IsForbidden(err):
+		return warning("not checked: the kubeconfig may not read DaemonSets", "on it: kubectl -n 5spot-system get daemonsets"), nil
+	case err != nil:
+		return nil, err
+	}
+	found[0].Message += fmt.Sprintf(", agent %.63s", versionOf(installer.Labels))
+	return append(found, policies(ctx, api, "child", installChild)...), nil
+}

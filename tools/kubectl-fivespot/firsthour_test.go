@@ -1,0 +1,120 @@
+package main
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/controller/schedule"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
+)
+
+// firstHour follows the tutorial, then breaks the installation. The API server is its own child
+// cluster, and no controller runs.
+func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
+	admin, err := cp.KubeconfigFile()
+	require.NoError(t, err)
+	fivespot := func(args ...string) (string, error) {
+		return s.run(t, append(args, "--kubeconfig="+admin, "-n=lab")...)
+	}
+	kubectl := func(commands ...string) {
+		for _, command := range commands {
+			_, err := cp.RunKubectl(t.Context(), strings.Fields(command)...)
+			require.NoError(t, err)
+		}
+	}
+	finds := func(level check.Level, patterns ...string) {
+		t.Helper()
+		out, err := fivespot("check", "-o=json")
+		var report check.Report
+		require.NoError(t, json.Unmarshal([]byte(out), &report))
+		require.Equal(t, level == check.Error, err != nil, out)
+		for _, pattern := range patterns {
+			require.Regexp(t, pattern, strings.ReplaceAll(fmt.Sprint(report.Findings), "} {", "\n"))
+		}
+	}
+	kubectl("create namespace lab")
+	require.NoError(t, stubk0smotron.CreateCluster(t.Context(), s.admin, client.ObjectKey{Namespace: "lab", Name: "child"}, cp.Kubeconfig))
+	finds(check.Warning, "providers ok", "crd warning.*install-management", "ok you may install", "children warning.*install-child")
+
+	kubectl("apply --server-side -k deploy/controller", "apply --server-side -k deploy/admission/management",
+		"apply --server-side -k deploy/node-agent", "apply --server-side -k deploy/admission/child",
+		"wait --for=condition=Established --timeout=2m crd/scheduledmachines.5spot.finos.org")
+	finds(check.Error, "crd ok", "controller error.*0 of 2", "policies ok", "ok the controller has its", "children ok")
+	kubectl(`-n 5spot-system patch deployment 5spot-controller --subresource=status -p {"status":{"replicas":2,"readyReplicas":2}}`,
+		`-n lab patch k0smotroncontrolplane child --type=merge -p {"spec":{"version":"v1.34.1-k0s.1"}}`)
+
+	host, key := sshServer(t), keyFile(t)
+	out, err := fivespot("lend", "ws-1", "--address", host.Addr().String(), "--ssh-key", key, "--for", "1h")
+	require.NoError(t, err)
+	require.Contains(t, out, "created; joins now")
+	sm := s.stored(t, "lab")
+	require.Equal(t, "child", sm.Spec.ClusterName)
+	require.JSONEq(t, `{"version":"v1.34.1+k0s.1"}`, string(sm.Spec.BootstrapSpec.Spec.Raw))
+	require.WithinDuration(t, time.Now().Add(time.Hour), sm.Spec.Schedule.OpenUntil.Time, 5*time.Minute)
+	open, err := schedule.Parse(sm.Spec.Schedule)
+	require.NoError(t, err)
+	require.True(t, open.Active(time.Now()))
+	finds(check.Warning, "templates ok", "ssh-keys ok", "addresses ok", "hosts ok")
+
+	_, err = fivespot("lend", "ws-2", "--address=127.0.0.2", "--like=ws-1")
+	require.NoError(t, err)
+	kubeconfig, err := clientcmd.Load(cp.Kubeconfig)
+	require.NoError(t, err)
+	ran := filepath.Join(t.TempDir(), "ran")
+	for name := range kubeconfig.AuthInfos {
+		kubeconfig.AuthInfos[name] = &clientcmdapi.AuthInfo{Exec: &clientcmdapi.ExecConfig{APIVersion: "client.authentication.k8s.io/v1beta1", Command: "touch", Args: []string{ran}}}
+	}
+	require.NoError(t, clientcmd.WriteToFile(*kubeconfig, ran+".yaml"))
+	kubectl("delete clusterrolebinding 5spot-controller", "delete validatingadmissionpolicybinding reclaim-record.5spot.finos.org",
+		"-n lab create secret generic tenant --from-file=value="+ran+".yaml",
+		`-n lab patch sm ws-2 --type=merge -p {"spec":{"kubeconfigSecretRef":{"name":"tenant"},"infrastructureSpec":{"spec":{"address":"127.0.0.1",`+
+			`"sshKeyRef":{"name":"missing"}}},"bootstrapSpec":{"kind":"Typo","spec":{"args":["--token=\"hunter2hunter2\""]}}}}`,
+		`-n lab patch sm ws-2 --type=merge --subresource=status -p {"status":{"message":"failed:hunter2hunter2","nodeRef":{"name":"ws-2"},"conditions":`+
+			`[{"type":"AgentReady","status":"False","reason":"Installing","message":"","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}`)
+	require.NoError(t, host.Close())
+	finds(check.Error, "policies warning.*reclaim-record", "rights error.*list secrets", "children error.*user.exec", "templates error Typo.*ws-2",
+		"ssh-keys error.*ws-2", "addresses error.*ws-1 = ws-2", "hosts warning", "agents error not armed: Installing")
+	require.NoFileExists(t, ran)
+
+	out, err = fivespot("check", "--bundle", ran+".tgz")
+	require.Error(t, err)
+	requireFits(t, out, 40)
+	compressed, err := os.ReadFile(ran + ".tgz")
+	require.NoError(t, err)
+	archive, err := gzip.NewReader(bytes.NewReader(compressed))
+	require.NoError(t, err)
+	bundle, err := io.ReadAll(archive)
+	require.NoError(t, err)
+	require.Contains(t, string(bundle), "failed:REDACTED")
+	require.NotRegexp(t, "hunter2|PRIVATE KEY|LS0tLS1CRUdJT|missing.txt", string(bundle)) // also PEM in Base64
+}
+
+func sshServer(t *testing.T) net.Listener {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			fmt.Fprint(conn, "SSH-2.0-test\r\n")
+			conn.Close()
+		}
+	}()
+	return listener
+}

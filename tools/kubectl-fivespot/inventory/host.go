@@ -1,0 +1,153 @@
+// Package inventory reads lists of workstations as people type them and spreadsheets save them.
+package inventory
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"golang.org/x/text/width"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation"
+)
+
+// Fields of a host. Each is the name of a column and, except for Name, of a flag.
+const (
+	Name      = "name"
+	Address   = "address"
+	Port      = "port"
+	User      = "ssh-user"
+	KeyFile   = "ssh-key"
+	KeySecret = "ssh-secret"
+	Timezone  = "timezone"
+	Labels    = "labels"
+)
+
+// Host is a workstation. All fields but Name and Address are optional.
+type Host struct {
+	Name, Address, User, KeyFile, KeySecret, Timezone string
+	Port                                              int
+	Labels                                            map[string]string
+	// Origin is the file and line, followed by ": ", or empty.
+	Origin string
+}
+
+// New validates the fields of a host. defaults has the values of those that are empty.
+func New(fields, defaults map[string]string) (Host, error) {
+	f := map[string]string{}
+	for field, value := range fields {
+		f[field] = Clean(value)
+	}
+	if err := splitAddress(f); err != nil {
+		return Host{}, err
+	}
+	hasKey := f[KeyFile] != "" || f[KeySecret] != ""
+	for field, value := range defaults {
+		if f[field] == "" && (!hasKey || field != KeyFile && field != KeySecret) {
+			f[field] = Clean(value)
+		}
+	}
+	h := Host{
+		Name: strings.ToLower(f[Name]), Address: Canonical(f[Address]), User: strings.ToLower(strings.TrimSuffix(f[User], ".")),
+		KeyFile: f[KeyFile], KeySecret: strings.ToLower(f[KeySecret]), Timezone: f[Timezone],
+	}
+	var err error
+	if h.Port, err = parsePort(f[Port]); err != nil {
+		return h, err
+	}
+	if h.Labels, err = labels.ConvertSelectorToLabelsMap(strings.ReplaceAll(f[Labels], ";", ",")); err != nil {
+		return h, fmt.Errorf("labels %.80q are not valid; write them like floor=2,team=a", f[Labels])
+	}
+	return h, h.validate()
+}
+
+// Clean removes what copying adds to a value: spaces, quotes, invisible characters and long dashes.
+func Clean(value string) string {
+	value = strings.Map(func(r rune) rune {
+		switch {
+		case unicode.Is(unicode.Cf, r):
+			return -1
+		case unicode.Is(unicode.Pd, r):
+			return '-'
+		}
+		return r
+	}, width.Fold.String(value))
+	return strings.TrimFunc(strings.TrimPrefix(value, `="`), func(r rune) bool {
+		return unicode.IsSpace(r) || unicode.Is(unicode.Quotation_Mark, r)
+	})
+}
+
+// Canonical returns the same text for all spellings of an IP address or DNS name.
+func Canonical(address string) string {
+	if ip, err := netip.ParseAddr(strings.Trim(address, "[]")); err == nil {
+		return ip.Unmap().String()
+	}
+	return strings.TrimSuffix(strings.ToLower(address), ".")
+}
+
+// splitAddress moves the parts of an address such as admin@ws-1:2222 to their fields.
+func splitAddress(f map[string]string) error {
+	whole, parts := f[Address], map[string]string{}
+	f[Address] = strings.TrimPrefix(whole, "ssh://")
+	if at := strings.LastIndex(f[Address], "@"); at >= 0 {
+		parts[User], f[Address] = f[Address][:at], f[Address][at+1:]
+	}
+	if host, port, err := net.SplitHostPort(f[Address]); err == nil {
+		f[Address], parts[Port] = host, port
+	}
+	for field, part := range parts {
+		if f[field] != "" && f[field] != part {
+			return fmt.Errorf("address %.80q contradicts %s %.80q; remove one of the two", whole, field, f[field])
+		}
+		f[field] = part
+	}
+	return nil
+}
+
+// parsePort accepts the number formats of spreadsheets: 22.00, 2,222 and 2'222.
+func parsePort(text string) (int, error) {
+	if text == "" {
+		return 0, nil
+	}
+	parts := regexp.MustCompile(`^(\d+)(?:[.,'’\pZ](\d{3}))?(?:[.,]00?)?$`).FindStringSubmatch(text)
+	if parts != nil && parts[2] != "000" { // 22.000 is 22 or 22000
+		if port, err := strconv.ParseUint(parts[1]+parts[2], 10, 16); err == nil && port > 0 {
+			return int(port), nil
+		}
+	}
+	return 0, fmt.Errorf("port %.80q is not valid; write a number from 1 to 65535, for example 22", text)
+}
+
+func (h Host) validate() error {
+	_, zoneErr := time.LoadLocation(h.Timezone)
+	switch {
+	case !isName(h.Name) || len(h.Name) > validation.DNS1123LabelMaxLength:
+		return fmt.Errorf("name %.80q is not valid; use 1 to 63 letters, digits, '-' and '.', for example ws-1", h.Name)
+	case h.Address == "":
+		return fmt.Errorf("%s has no address; give its IP address or DNS name", h.Name)
+	case !isAddress(h.Address):
+		return fmt.Errorf("address %.80q is not valid; give one DNS name, or one IP address without leading zeros and mask", h.Address)
+	case strings.ContainsFunc(h.User, unicode.IsSpace):
+		return fmt.Errorf("user %.80q is not valid; give the login for SSH, for example root", h.User)
+	case h.KeyFile != "" && h.KeySecret != "":
+		return fmt.Errorf("%s has both %s and %s; remove one of the two", h.Name, KeyFile, KeySecret)
+	case h.KeySecret != "" && !isName(h.KeySecret):
+		return fmt.Errorf("%s is not the name of a Secret; give a file as %s", KeySecret, KeyFile)
+	case zoneErr != nil:
+		return fmt.Errorf("timezone %.80q is unknown; give an IANA name, for example Europe/Zurich", h.Timezone)
+	}
+	return nil
+}
+
+func isName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) == 0 }
+
+// isAddress rejects names that end in a number: they are mistyped IP addresses.
+func isAddress(text string) bool {
+	_, err := netip.ParseAddr(text)
+	return err == nil || isName(text) && strings.Trim(text[strings.LastIndex(text, ".")+1:], "0123456789") != ""
+}

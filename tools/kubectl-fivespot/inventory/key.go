@@ -1,0 +1,54 @@
+package inventory
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+)
+
+const maxKeyBytes = 64 << 10
+
+// ReadKey returns the SSH private key in a file. It never returns a file with other content.
+func ReadKey(path string) ([]byte, error) {
+	if strings.Contains(path, "PRIVATE KEY") {
+		return nil, errors.New(KeyFile + " is the key itself; give the path of its file")
+	}
+	if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(path, "~/") {
+		path = filepath.Join(home, path[2:])
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, fmt.Errorf("%w; %s is the file of a private key, %s the name of a Secret", err, KeyFile, KeySecret)
+	}
+	defer file.Close()
+	key, err := io.ReadAll(io.LimitReader(file, maxKeyBytes))
+	if err != nil {
+		return nil, err
+	}
+	key = bytes.ReplaceAll(bytes.TrimPrefix(key, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
+	if err := ValidateKey(key); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return key, nil
+}
+
+// ValidateKey returns why k0smotron cannot log in with a key. The error has no part of the key.
+func ValidateKey(key []byte) error {
+	_, err := ssh.ParsePrivateKey(key)
+	if err == nil {
+		return nil
+	}
+	if errors.As(err, new(*ssh.PassphraseMissingError)) {
+		return errors.New("the key has a passphrase, which k0smotron cannot enter; use one without")
+	}
+	if _, _, _, _, err := ssh.ParseAuthorizedKey(key); err == nil {
+		return errors.New("this is a public key; use the file without .pub")
+	}
+	return errors.New("this is no SSH private key; use one in the format of OpenSSH or PEM")
+}

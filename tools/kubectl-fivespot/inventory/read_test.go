@@ -1,0 +1,50 @@
+package inventory
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestRead_AcceptsWhatSpreadsheetsSave(t *testing.T) {
+	const clean = "name,address,port\nws-1,192.0.2.1,2222\n"
+	for _, text := range []string{
+		clean,
+		"name,ip,port,user\n\x1b[1;31mws-1\x1b[0m,192.0.2.1,2222,Ｒoot.",
+		"\xff\xfe" + strings.Join(strings.Split(clean, ""), "\x00") + "\x00",
+		"\ufeffsep=;\r\nWorkstations, 2nd floor;;\r\n;;\r\nHost Name;IP-Address;Port (SSH);\r\nWS-1 ; 192.0.2.1;2.222;\r\nTotal;;1\r\n",
+		"Name\tComputer\tHost\tNote\rJ\xfcrg\tws\x961\t192.0.2.1:2222\t\"two\rlines\"\rExported by IT\r",
+		"| name | ip | port | user |\n|---|---|---|---|\n| “ws-1” | 192.0.2.1\u200b | 2222.0 | n/a |",
+		"NAME   ADDRESS    PORT\n# ws-0 192.0.2.9\nws-1   192.0.2.1  2222",
+	} {
+		found, err := Read(strings.NewReader(text), "hosts.csv", map[string]string{Port: "22", User: "root"})
+		require.NoError(t, err, text)
+		require.Len(t, found.Hosts, 1, text)
+		h := found.Hosts[0]
+		require.Equal(t, []any{"ws-1", "192.0.2.1", 2222, "root"}, []any{h.Name, h.Address, h.Port, h.User}, text)
+	}
+}
+
+func TestRead_NamesLineAndRemedy(t *testing.T) {
+	const header = "name,address,port,note\n"
+	for want, text := range map[string]string{
+		"no header found":            "ws-1,192.0.2.1",
+		"no hosts":                   header,
+		"save the sheet as CSV":      "PK\x03\x04\x00",
+		":1: two columns":            "name,ip,IP\n",
+		":3: ws-1 has no address":    header + "\nws-1",
+		`:2: name "ws 1"`:            header + "ws 1,192.0.2.1",
+		`:2: name "ws-1; 192.0.2.1"`: header + "ws-1; 192.0.2.1",
+		"without leading zeros":      header + "ws-1,192.0.2.010",
+		"contradicts port":           header + "ws-1,192.0.2.1:22,23",
+		`port "22.000"`:              header + "ws-1,192.0.2.1,22.000",
+		"more cells":                 header + "ws-1,192.0.2.1,2,222,x",
+		"close its quotation mark":   header + "ws-1,192.0.2.1,22,\"new\nws-2,192.0.2.2",
+		"more than 5000 hosts":       header + strings.Repeat("a,b\n", maxHosts+1),
+		"larger than 4 MiB":          strings.Repeat("x", maxBytes+1),
+	} {
+		_, err := Read(strings.NewReader(text), "hosts.csv", nil)
+		require.ErrorContains(t, err, want)
+	}
+}

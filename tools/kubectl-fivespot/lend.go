@@ -1,0 +1,149 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
+)
+
+func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error {
+	until, err := o.until(p.now())
+	if err := cmp.Or(o.check(names), p.mistakenFlag(cmd), err); err != nil {
+		return err
+	}
+	wanted, err := p.build(cmd, o, names, until)
+	if err != nil {
+		return err
+	}
+	if o.dryRun != "client" {
+		if wanted, err = p.create(cmd.Context(), wanted, until, o.dryRun == "server"); len(wanted) == 0 {
+			return err
+		}
+	}
+	// The output of a real run ends up in logs, so only a dry run prints keys.
+	objects := []*unstructured.Unstructured{}
+	for _, m := range wanted {
+		if o.dryRun == "none" || m.Exists {
+			m.Secret = nil
+		}
+		m.SetManagedFields(nil)
+		objects = append(objects, m.Objects()...)
+	}
+	if p.structured() && len(objects) > len(wanted) {
+		cmd.PrintErrln("Warning: the output contains private keys; for Git, use --ssh-secret.")
+	}
+	list := map[string]any{"apiVersion": "v1", "kind": "List", "items": objects}
+	return errors.Join(err, p.print(list, func(to io.Writer) error { return p.writeLent(to, o, wanted, until) }))
+}
+
+// build returns at least one machine.
+func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until time.Time) ([]*lend.Machine, error) {
+	if o.onlyOpens() {
+		if o.dryRun == "client" {
+			o.dryRun = "server" // the API server applies the patch
+		}
+		stored, err := p.existing(cmd.Context(), names[0], "give --address to create it")
+		return []*lend.Machine{{Model: stored}}, err
+	}
+	found, err := o.hosts(cmd, names)
+	if err != nil {
+		return nil, err
+	}
+	for _, note := range found.Notes {
+		cmd.PrintErrln(printable(note))
+	}
+	model, err := p.model(cmd.Context(), o)
+	if err != nil {
+		return nil, err
+	}
+	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
+	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)
+}
+
+// create validates all machines, then creates them. It returns those for which it succeeded.
+func (p *plugin) create(ctx context.Context, wanted []*lend.Machine, until time.Time, dryRun bool) ([]*lend.Machine, error) {
+	c, err := p.connect(p.config)
+	if err != nil {
+		return nil, err
+	}
+	if err := lend.Validate(ctx, c, wanted[0].GetNamespace(), wanted); meta.IsNoMatchError(err) {
+		return nil, errors.New("this cluster does not serve ScheduledMachines; run kubectl fivespot check")
+	} else if err != nil {
+		return nil, fmt.Errorf("nothing was created:\n%w", err)
+	}
+	if dryRun {
+		c = client.NewDryRunClient(c)
+	}
+	var errs []error
+	done := slices.DeleteFunc(wanted, func(m *lend.Machine) bool {
+		var err error
+		if !m.Exists {
+			err = m.Create(ctx, c)
+		} else if !until.IsZero() {
+			err = m.Open(ctx, c, until)
+		}
+		errs = append(errs, err)
+		return err != nil
+	})
+	return done, errors.Join(errs...)
+}
+
+func (p *plugin) writeLent(to io.Writer, o *lendOptions, lent []*lend.Machine, until time.Time) error {
+	var notes []note
+	var defaults string
+	for _, m := range lent {
+		sm := &v1alpha1.ScheduledMachine{}
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(m.Object, sm); err != nil {
+			return fmt.Errorf("reading the spec of %s: %w", m.GetName(), err)
+		}
+		notes = append(notes, note{Namespace: sm.Namespace, Name: sm.Name, Message: p.outcome(sm, m.Exists, until)})
+		if o.like == "" && !m.Exists && defaults == "" {
+			defaults = fmt.Sprintf("%s is lent to %s every night from 19:00 to 7:00 and at weekends (%s). Programs that reclaim it: %s.",
+				sm.Name, sm.Spec.ClusterName, sm.Spec.Schedule.Timezone, cmp.Or(strings.Join(sm.Spec.KillIfCommands, ", "), "none"))
+		}
+	}
+	heading := "RESULT"
+	if o.dryRun != "none" {
+		heading += " (DRY RUN)"
+	}
+	if err := p.screen.notes(to, heading, notes); err != nil || defaults == "" {
+		return err
+	}
+	fmt.Fprintln(to)
+	p.screen.wrap(to, "", defaults)
+	return nil
+}
+
+func (p *plugin) outcome(sm *v1alpha1.ScheduledMachine, existed bool, until time.Time) string {
+	if existed && until.IsZero() {
+		return "unchanged, because it exists"
+	}
+	verb := "created"
+	if existed {
+		verb = "opened"
+	}
+	at, when := joins(sm, p.now(), p.now())
+	switch {
+	case sm.Status.Reclaim.Holds():
+		return verb + "; a reclaim holds it out: see kubectl fivespot return"
+	case until.IsZero() || at == nil:
+		return verb + "; joins " + when
+	case at.After(p.now()):
+		return verb + "; joins " + when + ", because today is in spec.schedule.except"
+	}
+	return verb + "; joins now, open until " + until.Format(minutes)
+}

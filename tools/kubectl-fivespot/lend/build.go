@@ -1,0 +1,127 @@
+package lend
+
+import (
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
+)
+
+// Paths below spec.
+const (
+	openUntil = "schedule.openUntil"
+	address   = "infrastructureSpec.spec.address"
+	port      = "infrastructureSpec.spec.port"
+	keySecret = "infrastructureSpec.spec.sshKeyRef.name"
+)
+
+// Machine is the objects of one workstation.
+type Machine struct {
+	Model
+	// Secret is nil if the machine uses an existing one.
+	Secret *unstructured.Unstructured
+	// Exists is set by Validate.
+	Exists bool
+	origin string
+}
+
+// Objects returns the objects in the order in which they are created.
+func (m *Machine) Objects() []*unstructured.Unstructured {
+	if m.Secret == nil {
+		return []*unstructured.Unstructured{m.Unstructured}
+	}
+	return []*unstructured.Unstructured{m.Secret, m.Unstructured}
+}
+
+// Build returns the objects of hosts. until, unless zero, is the time up to which their schedules
+// are open in any case.
+func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) ([]*Machine, error) {
+	if err := m.copyable(); err != nil {
+		return nil, err
+	}
+	var machines []*Machine
+	var errs []error
+	names, endpoints := map[string]bool{}, map[string]string{}
+	for _, host := range hosts {
+		machine, err := m.build(host, namespace, until)
+		switch {
+		case err != nil:
+			errs = append(errs, fmt.Errorf("%s%w", host.Origin, err))
+		case names[host.Name]:
+			errs = append(errs, fmt.Errorf("%s%s is listed twice; remove or rename one", host.Origin, host.Name))
+		case endpoints[machine.endpoint()] != "":
+			errs = append(errs, fmt.Errorf("%s%w", host.Origin, machine.sameAddress(endpoints[machine.endpoint()])))
+		default:
+			names[host.Name], endpoints[machine.endpoint()] = true, host.Name
+			machines = append(machines, machine)
+		}
+	}
+	return machines, errors.Join(errs...)
+}
+
+func (m Model) copyable() error {
+	if m.Field("infrastructureSpec.kind") != "RemoteMachine" || m.Field("infrastructureSpec.spec.pool") != "" {
+		return fmt.Errorf("%s is no RemoteMachine with an address of its own; choose another model with --like", m.GetName())
+	}
+	bootstrap, _, _ := unstructured.NestedFieldNoCopy(m.Object, inSpec("bootstrapSpec.spec")...)
+	if own := m.Field(address); own != "" && regexp.MustCompile(`\b`+regexp.QuoteMeta(own)+`\b`).MatchString(fmt.Sprint(bootstrap)) {
+		return fmt.Errorf("%s has its address %s in spec.bootstrapSpec, too; give --like a manifest without it", m.GetName(), own)
+	}
+	return nil
+}
+
+// build copies no labels and annotations: GitOps tools delete unknown objects that have theirs.
+func (m Model) build(host inventory.Host, namespace string, until time.Time) (*Machine, error) {
+	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, origin: host.Origin}
+	machine.Object["spec"] = m.DeepCopy().Object["spec"]
+	machine.remove(openUntil, "infrastructureSpec.spec.providerID")
+	if len(host.Labels) > 0 {
+		machine.SetLabels(host.Labels)
+	}
+	if host.KeyFile != "" {
+		key, err := inventory.ReadKey(host.KeyFile)
+		if err != nil {
+			return nil, err
+		}
+		host.KeySecret = host.Name + "-ssh"
+		machine.Secret = newObject("v1", "Secret", namespace, host.KeySecret)
+		machine.Secret.SetLabels(map[string]string{"clusterctl.cluster.x-k8s.io/move": ""})
+		machine.Secret.Object["data"] = map[string]any{"value": base64.StdEncoding.EncodeToString(key)}
+	}
+	fields := map[string]any{
+		address: host.Address, port: int64(host.Port), keySecret: host.KeySecret,
+		"infrastructureSpec.spec.user": host.User, "schedule.timezone": host.Timezone,
+	}
+	if host.User != "" && host.User != "root" {
+		fields["infrastructureSpec.spec.useSudo"] = true
+	}
+	if !until.IsZero() {
+		fields[openUntil] = until.UTC().Format(time.RFC3339)
+	}
+	if _, job, _ := unstructured.NestedMap(m.Object, inSpec("infrastructureSpec.spec.provisionJob")...); !job && host.KeySecret+m.Field(keySecret) == "" {
+		return nil, fmt.Errorf("%s has no SSH key; give --ssh-key FILE or --ssh-secret NAME", host.Name)
+	}
+	return machine, machine.Set(fields)
+}
+
+func newObject(apiVersion, kind, namespace, name string) *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": apiVersion, "kind": kind, "metadata": map[string]any{"namespace": namespace, "name": name},
+	}}
+}
+
+func (m Model) endpoint() string {
+	number, _, _ := unstructured.NestedInt64(m.Object, inSpec(port)...)
+	return net.JoinHostPort(inventory.Canonical(m.Field(address)), fmt.Sprint(cmp.Or(number, 22)))
+}
+
+func (m Model) sameAddress(other string) error {
+	return fmt.Errorf("%s has the address %s of %s; correct or remove one", m.GetName(), m.endpoint(), other)
+}

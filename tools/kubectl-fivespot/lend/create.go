@@ -1,0 +1,102 @@
+package lend
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+// strict makes an API server with an earlier CRD reject a field instead of dropping it.
+const strict = client.FieldValidation(metav1.FieldValidationStrict)
+
+// Validate compares machines with those of the namespace, and has the API server validate them. It
+// changes nothing in the cluster. A machine that exists with the same address is no error, so that an
+// inventory can be used again after it has grown.
+func Validate(ctx context.Context, c client.Client, namespace string, machines []*Machine) error {
+	fleet := &unstructured.UnstructuredList{}
+	fleet.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind + "List"))
+	if err := c.List(ctx, fleet, client.InNamespace(namespace)); err != nil {
+		return err
+	}
+	byName, byEndpoint := map[string]Model{}, map[string]string{}
+	for _, sm := range fleet.Items {
+		byName[sm.GetName()], byEndpoint[Model{&sm}.endpoint()] = Model{&sm}, sm.GetName()
+	}
+	var errs []error
+	for _, m := range machines {
+		var err error
+		switch stored, exists := byName[m.GetName()]; {
+		case exists && stored.endpoint() == m.endpoint():
+			m.Model, m.Exists = stored, true
+		case exists:
+			err = fmt.Errorf("%s exists with the address %s; choose another name, or change it with kubectl edit sm", m.GetName(), stored.endpoint())
+		case byEndpoint[m.endpoint()] != "":
+			err = m.sameAddress(byEndpoint[m.endpoint()])
+		default:
+			err = m.Create(ctx, client.NewDryRunClient(c))
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s%w", m.origin, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// Create creates the Secret, unless it exists with the same key, and the ScheduledMachine.
+func (m *Machine) Create(ctx context.Context, c client.Client) error {
+	if err := m.provideSecret(ctx, c); err != nil {
+		return err
+	}
+	return explain(c.Create(ctx, m.DeepCopy(), strict))
+}
+
+func (m *Machine) provideSecret(ctx context.Context, c client.Client) error {
+	name := m.Field(keySecret)
+	if name == "" {
+		return nil
+	}
+	stored := newObject("v1", "Secret", m.GetNamespace(), name)
+	switch err := c.Get(ctx, client.ObjectKeyFromObject(stored), stored); {
+	case m.Secret == nil && apierrors.IsNotFound(err):
+		return fmt.Errorf("the Secret %s of %s does not exist; give --ssh-key FILE or --ssh-secret NAME", name, m.GetName())
+	case m.Secret == nil: // using a Secret needs no permission to read it
+		return nil
+	case err != nil:
+		return c.Create(ctx, m.Secret.DeepCopy())
+	case !reflect.DeepEqual(stored.Object["data"], m.Secret.Object["data"]):
+		return fmt.Errorf("the Secret %s exists with another key; delete it, or use it with --ssh-secret %[1]s", name)
+	}
+	return nil
+}
+
+// Open opens the schedule of an existing machine until a time.
+func (m *Machine) Open(ctx context.Context, c client.Client, until time.Time) error {
+	change := Model{&unstructured.Unstructured{Object: map[string]any{}}}
+	if err := change.Set(map[string]any{openUntil: until.UTC().Format(time.RFC3339)}); err != nil {
+		return err
+	}
+	patch, err := json.Marshal(change.Object)
+	if err != nil {
+		return err
+	}
+	return explain(c.Patch(ctx, m.Unstructured, client.RawPatch(types.MergePatchType, patch), strict))
+}
+
+func explain(err error) error {
+	if err != nil && strings.Contains(err.Error(), `unknown field "spec.`+openUntil) {
+		return errors.New("the CRD of this cluster is too old for --for; apply install-management.yaml of this release")
+	}
+	return err
+}

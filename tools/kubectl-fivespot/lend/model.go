@@ -1,0 +1,151 @@
+// Package lend builds ScheduledMachines and their Secrets from a model, and creates them. The objects
+// are unstructured, so that fields of a newer API are copied, too.
+package lend
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/yaml"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/deploy"
+)
+
+const kind = "ScheduledMachine"
+
+// Model is the ScheduledMachine whose spec new machines get.
+type Model struct{ *unstructured.Unstructured }
+
+// Sample returns the sample as a model, without the values that only stand for the user's own.
+func Sample() (Model, error) {
+	manifest, err := deploy.Files.ReadFile("samples/scheduledmachine.yaml")
+	if err != nil {
+		return Model{}, err
+	}
+	model, err := Parse(manifest)
+	if err == nil {
+		model.remove("clusterName", "bootstrapSpec.spec.version", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone")
+		model.SetNamespace("")
+	}
+	return model, err
+}
+
+// Parse returns the first ScheduledMachine of a manifest.
+func Parse(manifest []byte) (Model, error) {
+	for documents := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(manifest), len(manifest)+1); ; {
+		object := &unstructured.Unstructured{}
+		switch err := documents.Decode(object); {
+		case errors.Is(err, io.EOF):
+			return Model{}, errors.New("it contains no ScheduledMachine")
+		case err != nil:
+			return Model{}, fmt.Errorf("it is no manifest: %.100s", err.Error())
+		case object.GetKind() == kind:
+			return Model{object}, nil
+		}
+	}
+}
+
+// Get returns an existing machine as a model, without the switches that a reclaim or its owner set.
+func Get(ctx context.Context, c client.Reader, key client.ObjectKey) (Model, error) {
+	model := Model{&unstructured.Unstructured{}}
+	model.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind))
+	err := c.Get(ctx, key, model.Unstructured)
+	model.remove("killSwitch", "enabled", "schedule.enabled")
+	return model, err
+}
+
+func inSpec(path string) []string { return strings.Split("spec."+path, ".") }
+
+// Field returns the text at a path below spec, such as schedule.timezone, or "".
+func (m Model) Field(path string) string {
+	text, _, _ := unstructured.NestedString(m.Object, inSpec(path)...)
+	return text
+}
+
+// Set sets fields by their paths below spec. It skips nil, "" and 0.
+func (m Model) Set(fields map[string]any) error {
+	for path, value := range fields {
+		if value == nil || value == "" || value == int64(0) {
+			continue
+		}
+		if err := unstructured.SetNestedField(m.Object, value, inSpec(path)...); err != nil {
+			return fmt.Errorf("setting spec.%s: %w", path, err)
+		}
+	}
+	return nil
+}
+
+func (m Model) remove(paths ...string) {
+	for _, path := range paths {
+		unstructured.RemoveNestedField(m.Object, inSpec(path)...)
+	}
+}
+
+// Discover sets the cluster, if the model has none, to the only one of the namespace, and the version
+// of k0s to that of its control plane.
+func (m Model) Discover(ctx context.Context, c client.Client, namespace string) error {
+	version, err := capi.Discover(c.RESTMapper())
+	if err != nil {
+		return err
+	}
+	clusters := &unstructured.UnstructuredList{}
+	clusters.SetGroupVersionKind(schema.GroupVersionKind{Group: capi.Group, Version: string(version), Kind: "ClusterList"})
+	if err := c.List(ctx, clusters, client.InNamespace(namespace)); err != nil {
+		return fmt.Errorf("%w; give --cluster-name and --k0s-version", err)
+	}
+	names := []string{}
+	for _, cluster := range clusters.Items {
+		names = append(names, cluster.GetName())
+		if name := m.Field("clusterName"); name != cluster.GetName() && (name != "" || len(clusters.Items) > 1) {
+			continue
+		}
+		k0s := m.Field("bootstrapSpec.spec.version")
+		if k0s == "" {
+			k0s = controlPlaneVersion(ctx, c, Model{&cluster})
+		}
+		if k0s == "" {
+			return fmt.Errorf("the version of Cluster %s is unknown; give --k0s-version, for example v1.37.2+k0s.0", cluster.GetName())
+		}
+		return m.Set(map[string]any{"clusterName": cluster.GetName(), "bootstrapSpec.spec.version": K0sVersion(k0s)})
+	}
+	if len(names) == 0 {
+		return fmt.Errorf("namespace %s has no Cluster; choose that of the child cluster with -n", namespace)
+	}
+	return fmt.Errorf("namespace %s has the Clusters %s; choose one with --cluster-name", namespace, strings.Join(names, ", "))
+}
+
+func controlPlaneVersion(ctx context.Context, c client.Client, cluster Model) string {
+	group, _, _ := strings.Cut(cluster.Field("controlPlaneRef.apiGroup")+cluster.Field("controlPlaneRef.apiVersion"), "/")
+	mapping, err := c.RESTMapper().RESTMapping(schema.GroupKind{Group: group, Kind: cluster.Field("controlPlaneRef.kind")})
+	if err != nil {
+		return ""
+	}
+	plane := &unstructured.Unstructured{}
+	plane.SetGroupVersionKind(mapping.GroupVersionKind)
+	if c.Get(ctx, client.ObjectKey{Namespace: cluster.GetNamespace(), Name: cluster.Field("controlPlaneRef.name")}, plane) != nil {
+		return ""
+	}
+	return Model{plane}.Field("version")
+}
+
+// K0sVersion returns the name of a release of k0s, such as v1.37.2+k0s.0, for its image tag or its
+// version of Kubernetes.
+func K0sVersion(text string) string {
+	if text == "" {
+		return ""
+	}
+	text = "v" + strings.TrimPrefix(strings.Replace(strings.ToLower(text), "-k0s.", "+k0s.", 1), "v")
+	if !strings.Contains(text, "+") {
+		text += "+k0s.0"
+	}
+	return text
+}

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"crypto/ed25519"
+	"encoding/pem"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/crypto/ssh"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+func file(t *testing.T, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+func keyFile(t *testing.T) string {
+	t.Helper()
+	_, key, err := ed25519.GenerateKey(nil)
+	require.NoError(t, err)
+	block, err := ssh.MarshalPrivateKey(key, "")
+	require.NoError(t, err)
+	return file(t, string(pem.EncodeToMemory(block)))
+}
+
+// withModel returns a cluster with the machine ws-1, which is open for an hour.
+func withModel(t *testing.T) client.Client {
+	t.Helper()
+	api := newAPI()
+	out, err := run(t, api, "lend", "WS-1", "--address=admin@ws-1.test:2222", "--ssh-key", keyFile(t), "--for=1 hour", "--timezone=Europe/Zurich",
+		"--cluster-name=child", "--k0s-version=1.34.1", "--programs=idea; “blender”", "--labels=floor=1", "-o=yaml")
+	require.NoError(t, err)
+	require.NotContains(t, out, "Secret")
+	return api
+}
+
+func TestLend_CopiesModelWithoutItsState(t *testing.T) {
+	api := withModel(t)
+	model := stored(t, api, "ws-1")
+	model.Spec.KillSwitch, model.Spec.Schedule.Enabled = true, ptr.To(false)
+	require.NoError(t, api.Update(t.Context(), model))
+	hosts := "name,address\n"
+	for i := range 200 {
+		hosts += fmt.Sprintf("ws-%d,ws-%[1]d.test\n", i)
+	}
+	out, err := runOn(t, 80, api, "lend", "--from", file(t, hosts), "--like=ws-1")
+	require.NoError(t, err)
+	require.Regexp(t, `199 +created; joins 2026-12-17 19:00.*\n1 +unchanged`, out)
+	requireFits(t, out, 3)
+	sm := stored(t, api, "ws-7")
+	require.Empty(t, sm.Labels)
+	require.Equal(t, []string{"idea", "blender"}, sm.Spec.KillIfCommands)
+	require.JSONEq(t, `{"address":"ws-7.test","port":2222,"user":"admin","useSudo":true,"sshKeyRef":{"name":"ws-1-ssh"}}`, string(sm.Spec.InfrastructureSpec.Spec.Raw))
+
+	sm.Spec.Schedule.Except = []string{"2026-12-17"}
+	require.NoError(t, api.Update(t.Context(), sm))
+	out, err = run(t, api, "lend", "ws-7", "--for=2h")
+	require.NoError(t, err)
+	require.Contains(t, out, "because today is in spec.schedule.except")
+	require.True(t, stored(t, api, "ws-7").Spec.Schedule.OpenUntil.Time.Equal(hours(2)))
+}
+
+func TestLend_CreatesNothingAfterMistakeOrDryRun(t *testing.T) {
+	api := withModel(t)
+	from := func(row string) string { return "--like=ws-1 --from=" + file(t, "name,address\nws-2,ws-2.test\n"+row) }
+	for args, want := range map[string]string{
+		from("ws-3,WS-1.test."):                       ":3: ws-3 has the address ws-1.test:2222 of ws-1",
+		from("ws-3,ws-2.test"):                        ":3: ws-3 has the address ws-2.test:2222 of ws-2",
+		from("WS-2,ws-3.test"):                        ":3: ws-2 is listed twice",
+		from("ws-1,ws-3.test"):                        ":3: ws-1 exists with the address",
+		from("") + " --ssh-secret=typo":               "the Secret typo of ws-2 does not exist",
+		from("") + " --ssh-key=" + file(t, "a diary"): "no SSH private key",
+		from("") + " --user=admin":                    "use --ssh-user",
+		from("") + " --dry-run=server":                "DRY RUN",
+		from("") + " --dry-run=client -o=yaml":        "address: ws-2.test",
+		"ws-2 --for=1h":                               "give --address to create it",
+		"ws-1 --for=1":                                "from 1m to 7d",
+		"ws-1 --for=1h --programs=java":               "only --for for an existing one",
+		"ws-2 --address=ws-2.test --like=../../deploy/samples/scheduledmachine.yaml --dry-run -o=yaml": "clusterName: team-a-child",
+	} {
+		out, err := run(t, api, strings.Fields("lend "+args)...)
+		require.Contains(t, fmt.Sprint(out, err), want)
+		require.Equal(t, 1, decode[statusResult](t, api, "status").Phases["Pending"], args)
+	}
+}

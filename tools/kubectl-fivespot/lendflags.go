@@ -1,0 +1,158 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
+)
+
+// openLimit is the longest value of --for. A longer time belongs in the schedule.
+const openLimit = 7 * 24 * time.Hour
+
+// lendOptions are the flags of `lend`.
+type lendOptions struct {
+	from, like, cluster, k0sVersion, duration, dryRun string
+	programs                                          []string
+	// host has the flags that are fields of an inventory.
+	host map[string]*string
+}
+
+func (p *plugin) lendCommand() *cobra.Command {
+	o := &lendOptions{host: map[string]*string{}}
+	command := &cobra.Command{
+		Use:   "lend (NAME --address ADDRESS | --from FILE | NAME --for DURATION)",
+		Short: "Lend a workstation, or all those of an inventory",
+		Long: `Create a ScheduledMachine, and a Secret with the SSH key, for each workstation.
+Nothing is created unless all are valid. Existing machines keep their spec.
+
+Without --like, a machine is lent to the Cluster of the namespace from 19:00 to
+7:00 and at weekends, and leaves when idea or steam starts.
+
+An inventory is a CSV file with the columns name and address, and optionally
+port, ssh-user, ssh-key, ssh-secret, timezone and labels.`,
+		Example: `  kubectl fivespot lend ws-1 --address ws-1.example.org --ssh-key key --for 1h
+  kubectl fivespot lend --from hosts.csv --like ws-1 --dry-run=client -o yaml`,
+		ValidArgsFunction: completeWith(p.machineNames),
+		RunE:              func(cmd *cobra.Command, names []string) error { return p.lend(cmd, o, names) },
+	}
+	flags := command.Flags()
+	for field, usage := range map[string]string{
+		inventory.Address:   "IP address or DNS name, also as USER@HOST:PORT",
+		inventory.Port:      "Port of the SSH server",
+		inventory.User:      "Login for SSH; any other than root uses sudo",
+		inventory.KeyFile:   "File of the private key, for the Secret NAME-ssh",
+		inventory.KeySecret: "Existing Secret with the private key",
+		inventory.Timezone:  "Zone of the schedule (default: the model's, or yours)",
+		inventory.Labels:    "Labels, for example floor=2,team=a",
+	} {
+		o.host[field] = flags.String(field, "", usage)
+	}
+	flags.StringVar(&o.from, "from", "", "Inventory, or - for standard input")
+	flags.StringVar(&o.like, "like", "", "Model: a ScheduledMachine, or a manifest with one")
+	flags.StringVar(&o.cluster, "cluster-name", "", "Child cluster, if the namespace has several")
+	flags.StringVar(&o.k0sVersion, "k0s-version", "", "Version of k0s (default: the model's or cluster's)")
+	flags.StringArrayVar(&o.programs, "programs", nil, "Entries of killIfCommands, for example idea,steam")
+	flags.StringVar(&o.duration, "for", "", "Open the schedule now, for example for 1h")
+	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client, or server to validate")
+	flags.Lookup("dry-run").NoOptDefVal = "client"
+	cobra.CheckErr(command.RegisterFlagCompletionFunc("like", completeWith(p.machineNames)))
+	return command
+}
+
+func (o *lendOptions) check(names []string) error {
+	o.dryRun = strings.ToLower(o.dryRun)
+	switch {
+	case !slices.Contains([]string{"none", "client", "server"}, o.dryRun):
+		return fmt.Errorf("--dry-run=%s: choose none, client or server", o.dryRun)
+	case o.from != "" && (len(names) > 0 || *o.host[inventory.Address] != ""):
+		return errors.New("--from cannot be combined with a name or --address; add the host to the inventory")
+	case o.from == "" && len(names) != 1:
+		return errors.New("give one name with --address, or an inventory with --from")
+	case o.from == "" && *o.host[inventory.Address] == "" && !o.onlyOpens():
+		return errors.New("give --address for a new machine, or only --for for an existing one")
+	}
+	return nil
+}
+
+// mistakenFlag returns an error if a flag of kubectl was meant for the machine.
+func (p *plugin) mistakenFlag(cmd *cobra.Command) error {
+	config, _ := p.config.RawConfig() // connect reports its errors
+	if name := cmd.Flag("user").Value.String(); name != "" && config.AuthInfos[name] == nil {
+		return fmt.Errorf("--user %s is not in your kubeconfig; for the login on the host, use --ssh-user", name)
+	}
+	if name := cmd.Flag("cluster").Value.String(); name != "" && config.Clusters[name] == nil {
+		return fmt.Errorf("--cluster %s is not in your kubeconfig; for the child cluster, use --cluster-name", name)
+	}
+	return nil
+}
+
+// onlyOpens reports whether --for is given, and nothing that describes a new machine.
+func (o *lendOptions) onlyOpens() bool {
+	for _, value := range o.host {
+		if *value != "" {
+			return false
+		}
+	}
+	return o.duration != "" && o.from+o.like+o.cluster+o.k0sVersion == "" && o.programs == nil
+}
+
+// until returns the end of --for, or zero.
+func (o *lendOptions) until(now time.Time) (time.Time, error) {
+	if o.duration == "" {
+		return time.Time{}, nil
+	}
+	text := strings.NewReplacer(" ", "", ",", ".", "minutes", "m", "minute", "m", "min", "m", "hours", "h", "hour", "h", "days", "d", "day", "d").
+		Replace(strings.ToLower(inventory.Clean(o.duration)))
+	duration, _ := time.ParseDuration(text) // 0 after an error
+	if days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 8); err == nil && strings.HasSuffix(text, "d") {
+		duration = time.Duration(days) * 24 * time.Hour
+	}
+	if duration < time.Minute || duration > openLimit {
+		return time.Time{}, fmt.Errorf("--for %s: give a time from 1m to 7d, for example 1h", o.duration)
+	}
+	return now.Add(duration), nil
+}
+
+// entries returns the value for spec.killIfCommands, or nil to keep that of the model.
+func (o *lendOptions) entries() any {
+	if o.programs == nil {
+		return nil
+	}
+	entries := []any{}
+	for entry := range strings.FieldsFuncSeq(strings.Join(o.programs, ","), func(r rune) bool { return r == ',' || r == ';' }) {
+		if entry = inventory.Clean(entry); entry != "" {
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}
+
+// hosts returns the host of the command line, or those of the inventory.
+func (o *lendOptions) hosts(cmd *cobra.Command, names []string) (inventory.Inventory, error) {
+	fields := map[string]string{}
+	for field, value := range o.host {
+		fields[field] = *value
+	}
+	switch o.from {
+	case "":
+		fields[inventory.Name] = names[0]
+		host, err := inventory.New(fields, nil)
+		return inventory.Inventory{Hosts: []inventory.Host{host}}, err
+	case "-":
+		return inventory.Read(cmd.InOrStdin(), "stdin", fields)
+	}
+	file, err := os.Open(o.from)
+	if err != nil {
+		return inventory.Inventory{}, fmt.Errorf("--from: %w", err)
+	}
+	defer file.Close()
+	return inventory.Read(file, o.from, fields)
+}

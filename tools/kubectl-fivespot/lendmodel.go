@@ -1,0 +1,86 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
+)
+
+// model returns the model of new machines, changed by the flags. It connects to the cluster only if
+// it has to, so that manifests can be generated without one.
+func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) {
+	model, err := p.like(ctx, inventory.Clean(o.like))
+	if err != nil {
+		return model, err
+	}
+	err = model.Set(map[string]any{
+		"clusterName":                strings.ToLower(inventory.Clean(o.cluster)),
+		"bootstrapSpec.spec.version": lend.K0sVersion(inventory.Clean(o.k0sVersion)),
+		"killIfCommands":             o.entries(),
+	})
+	if err != nil || o.like != "" || o.cluster != "" && o.k0sVersion != "" {
+		return model, err
+	}
+	m, err := p.machines(editRole)
+	if err != nil {
+		return model, err
+	}
+	return model, model.Discover(ctx, m, m.namespace)
+}
+
+func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {
+	if like == "" {
+		model, err := lend.Sample()
+		if err != nil {
+			return model, err
+		}
+		return model, model.Set(map[string]any{"schedule.timezone": localZone()})
+	}
+	like = strings.TrimPrefix(like, "sm/")
+	if !strings.ContainsAny(like, `/\`) && !slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(like))) {
+		return p.existing(ctx, like, "give --like an existing one or a manifest, or leave it out")
+	}
+	manifest, err := os.ReadFile(like)
+	if err != nil {
+		return lend.Model{}, fmt.Errorf("--like: %w", err)
+	}
+	model, err := lend.Parse(manifest)
+	if err != nil {
+		return model, fmt.Errorf("--like %s: %w", like, err)
+	}
+	return model, nil
+}
+
+func (p *plugin) existing(ctx context.Context, name, remedy string) (lend.Model, error) {
+	m, err := p.machines(editRole)
+	if err != nil {
+		return lend.Model{}, err
+	}
+	model, err := lend.Get(ctx, m, client.ObjectKey{Namespace: m.namespace, Name: strings.ToLower(inventory.Clean(name))})
+	if apierrors.IsNotFound(err) {
+		return model, fmt.Errorf("there is no ScheduledMachine %s in %s; %s", name, m.place(), remedy)
+	}
+	return model, m.explain(err)
+}
+
+// localZone returns the IANA name of the user's time zone, or UTC where it is unknown, as on Windows.
+func localZone() string {
+	link, _ := os.Readlink("/etc/localtime")
+	_, system, _ := strings.Cut(link, "zoneinfo/")
+	for _, name := range []string{os.Getenv("TZ"), system} {
+		if _, err := time.LoadLocation(name); name != "" && err == nil {
+			return name
+		}
+	}
+	return "UTC"
+}
