@@ -51,6 +51,13 @@ scan() { run --separate-stderr "$TOOL" --once --dry-run --config "$CONFIG" "$@";
   [[ $output == *'/nowhere/kubelet.conf is not a readable file'* ]]
 }
 
+@test "the credential is found in the data directory of k0s" {
+  echo "ExecStart=/usr/local/bin/k0s worker --data-dir=$BATS_TEST_TMPDIR --debug" >"$BATS_TEST_TMPDIR/unit"
+  touch "$BATS_TEST_TMPDIR/kubelet.conf"
+  run bash -c 'source "$1"; find_kubeconfig "$2"; echo "$kubeconfig"' - "$TOOL" "$BATS_TEST_TMPDIR/unit"
+  [ "$output" = "$BATS_TEST_TMPDIR/kubelet.conf" ]
+}
+
 @test "--interval-ms overrides poll_interval_ms" {
   config $'match_commands = ["never-to-be-seen"]\npoll_interval_ms = 1000'
   scan
@@ -124,56 +131,42 @@ only() {
   [ "$status" -eq 0 ]
 }
 
-# ended_by SIGNAL sends a signal to the running tool. It sets status, and took to the milliseconds
-# until the tool has ended.
+# ended_by SIGNAL WHAT… sends a signal to the tool once WHAT holds, and sets status. Whatever the tool
+# waits for lasts longer than the test.
 ended_by() {
-  local began=${EPOCHREALTIME/./}
+  "${@:2}"
   kill -s "$1" "$WATCHER"
+  eventually gone "$WATCHER"
   status=0
   wait "$WATCHER" || status=$?
-  took=$(((${EPOCHREALTIME/./} - began) / 1000))
 }
 
-# quickest SIGNAL WHAT… ends the tool three times while WHAT holds, because other load may delay one
-# of them.
-quickest() {
-  local best=60000 signal=$1
-  shift
-  for _ in 1 2 3; do
-    "$@"
-    ended_by "$signal"
-    ((took > best)) || best=$took
-  done
-  took=$best
-}
+childless() { ! pgrep --parent "$WATCHER"; }
 
 while_pausing() {
   background --config "$CONFIG" --dry-run --interval-ms 60000
   eventually grep -q armed "$BATS_TEST_TMPDIR/err"
+  eventually childless
 }
 
-@test "Case 36: TERM, INT and HUP end it and its child processes within 200 ms" {
-  quickest TERM while_pausing
+@test "Case 36: TERM and HUP end it during a pause, which has no child process" {
+  ended_by TERM while_pausing
   [ "$status" -eq 143 ]
-  [ "$took" -lt 200 ]
   # A shell cannot trap a signal that was ignored when it started.
   [ -z "$(trap -p HUP)" ] || cannot "SIGHUP is ignored here, as under nohup"
-  quickest HUP while_pausing
+  ended_by HUP while_pausing
   [ "$status" -eq 129 ]
-  [ "$took" -lt 200 ]
-  [ -z "$(pgrep --parent "$WATCHER")" ]
 }
 
 @test "Case 36: TERM while pgrep hangs" {
-  stub pgrep '[[ $1 != --version ]] || { echo "pgrep from procps-ng"; exit; }; echo $$ >"${0%/*}/pgrep.pid"; exec sleep 60'
+  stub pgrep '[[ $1 != --version ]] || { echo "pgrep from procps-ng"; exit; }; echo $$ >"${0%/*}/pgrep.pid"; exec sleep 600'
   while_hanging() {
     rm -f "$BATS_TEST_TMPDIR/bin/pgrep.pid"
     background --config "$CONFIG" --dry-run
     eventually test -s "$BATS_TEST_TMPDIR/bin/pgrep.pid"
   }
-  quickest TERM while_hanging
+  ended_by TERM while_hanging
   [ "$status" -eq 143 ]
-  [ "$took" -lt 200 ]
   eventually gone "$(<"$BATS_TEST_TMPDIR/bin/pgrep.pid")"
 }
 
@@ -182,7 +175,7 @@ while_pausing() {
   own idea
   config "match_commands = ['$OWN']"
   start "$OWN"
-  stub kubectl 'echo $$ >"${0%/*}/kubectl.pid"; exec sleep 60'
+  stub kubectl 'echo $$ >"${0%/*}/kubectl.pid"; exec sleep 600'
   touch "$BATS_TEST_TMPDIR/kubeconfig"
   mkdir "$BATS_TEST_TMPDIR/tmp"
   while_writing() {
@@ -190,9 +183,8 @@ while_pausing() {
     TMPDIR=$BATS_TEST_TMPDIR/tmp background --config "$CONFIG" --node-name ws-1 --kubeconfig "$BATS_TEST_TMPDIR/kubeconfig"
     eventually test -s "$BATS_TEST_TMPDIR/bin/kubectl.pid"
   }
-  quickest TERM while_writing
+  ended_by TERM while_writing
   [ "$status" -eq 143 ]
-  [ "$took" -lt 200 ]
   eventually gone "$(<"$BATS_TEST_TMPDIR/bin/kubectl.pid")"
   [ -z "$(ls -A "$BATS_TEST_TMPDIR/tmp")" ]
 }

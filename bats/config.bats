@@ -26,20 +26,22 @@ expected() {
   echo "$3"
 }
 
-check_accepted() {
-  [[ $status -eq 0 && $output == "$(expected "$commands" "$substrings" "$interval_ms")" ]]
-}
+has_values() { [[ $status -eq 0 && $output == "$(expected "$commands" "$substrings" "$interval_ms")" ]]; }
+
+check_accepted() { has_values && [[ -z $stderr ]]; }
+
+check_warned() { has_values && [[ ${stderr_lines[0]} == *" warning: $file:$line: $key: "* ]]; }
 
 check_refused() {
-  [[ $status -eq 3 && $output == "reclaim-on-match: $file:$line: "* ]] && [[ $key == - || $output == *"$key"* ]]
+  [[ $status -eq 3 && ${stderr_lines[-1]} == "reclaim-on-match: $file:$line: "* ]] && [[ $key == - || $stderr == *"$key"* ]]
 }
 
 @test "every file of the table is accepted with its values, or refused with line and key" {
   local file go script line key commands substrings interval_ms checked=0
   while IFS=$'\t' read -r file go script line key commands substrings interval_ms; do
-    run read_one "$file"
-    if [[ $script == accepted ]]; then check_accepted; else check_refused; fi || {
-      echo "$file: want $script, line $line, key $key; got status $status: $output"
+    run --separate-stderr read_one "$file"
+    "check_${script/outside/refused}" || {
+      echo "$file: want $script, line $line, key $key; got status $status: $output $stderr"
       return 1
     }
     checked=$((checked + 1))
@@ -88,4 +90,16 @@ check_refused() {
   read_config "$ROOT/deploy/node-agent/reclaim.toml"
   [ "${#COMMANDS[@]}" -gt 0 ]
   for entry in "${SUBSTRINGS[@]}"; do [[ $entry == *[./\\]* ]]; done
+}
+
+@test "a file over 512 KiB is refused without reading its end" {
+  run "$TOOL" --dry-run --once --config <(yes '# comment' 2>/dev/null)
+  [ "$status" -eq 3 ]
+  [[ $output == *'more than the limit of 524288 bytes'* ]]
+}
+
+@test "the example in an error is for the key in question" {
+  config 'poll_interval_ms = "500"'
+  run "$TOOL" --dry-run --once --config "$CONFIG"
+  [[ $output == *'an example: poll_interval_ms = 250' ]]
 }

@@ -162,6 +162,36 @@ match_argv_substrings = ['/nothing/']"
   [ "$(grep -c hangs "$BATS_TEST_TMPDIR/err")" -eq 1 ]
 }
 
+@test "Case 19: --once does not report that nothing matched if a process cannot be read" {
+  namespace true || cannot "needs root or unprivileged user namespaces"
+  substrings /nothing/
+  run namespace timeout 120 bash -c '
+    mkfifo "$1/blocking"
+    "$2" &
+    mount --bind "$1/blocking" "/proc/$!/cmdline"
+    "$3" --once --dry-run --config "$1/reclaim.toml"
+    exit "$?"' - "$BATS_TEST_TMPDIR" "$IDLER" "$TOOL"
+  [ "$status" -eq 6 ]
+  [[ $output == *'cannot be read and may match'* ]]
+}
+
+@test "names and arguments match while pgrep is slow" {
+  start "$OWN"
+  stub pgrep '[[ $1 != --version ]] || { echo "pgrep from procps-ng"; exit; }; exec sleep 600'
+  for list in commands substrings; do
+    "$list" "$OWN"
+    scan
+    [ "$status" -eq 0 ]
+  done
+}
+
+@test "a pasted name matches, beside an entry that is skipped" {
+  start "$OWN"
+  config "match_commands = ['kubelet', \" \\u201c$OWN\\u201d\\u00a0\"]"
+  scan
+  [ "$status" -eq 0 ]
+}
+
 @test "Case 30: a process that ran before the tool is found, whatever its children are" {
   commands "$OWN"
   script "$OWN" 'read -r _ <>"$1" & trap "kill $!; exit" TERM; read -r _ <>"$1"'

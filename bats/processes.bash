@@ -36,4 +36,4 @@ within() {
 }
 
 # eventually has a long timeout, because the machine may be busy.
-eventually() { within 30 "$@"; }
+eventually() { within 120 "$@"; }

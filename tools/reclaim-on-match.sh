@@ -9,11 +9,12 @@ export LC_ALL=C TZ=UTC0
 
 readonly PREFIX=5spot.finos.org/reclaim
 readonly NOTHING_MATCHED=1 BAD_USAGE=2 BAD_CONFIG=3 ALREADY_REQUESTED=4 CANNOT_WRITE=5 CANNOT_WATCH=6
-readonly MIN_INTERVAL_MS=10 MAX_INTERVAL_MS=60000 MAX_ENTRIES=200
+readonly MIN_INTERVAL_MS=10 MAX_INTERVAL_MS=60000 MAX_ENTRIES=200 MAX_FILE_BYTES=524288 MAX_WARNINGS=20
 readonly COMM_BYTES=15 # length to which the kernel cuts a command name (TASK_COMM_LEN without the NUL)
 readonly PF_KTHREAD=0x200000
 readonly PGREP_BYTES=131072 # length of the arguments that pgrep reads
-readonly PGREP_SECONDS=2    # timeout of pgrep, after each line of its output
+readonly STALL_SECONDS=2    # time without output after which a scan is abandoned
+readonly RETRY_SECONDS=60   # time after which pgrep and blocked processes are tried again
 readonly REASON_BYTES=256
 readonly REFUSALS=5
 # Components of the node. Their arguments contain labels and names of pods.
@@ -34,8 +35,8 @@ Node, once, and exits: the controller removes the machine from the cluster. An e
 
   --node-name NAME    this machine's Node (with k0smotron the name of its Machine, not the host name); not needed with --dry-run
   --config FILE       what to look for (default /etc/5spot/reclaim.toml)
-  --kubeconfig FILE   the node's own credential (default the first that exists of /var/lib/k0s/kubelet.conf and
-                      /etc/kubernetes/kubelet.conf)
+  --kubeconfig FILE   the node's own credential (default the first that exists of kubelet.conf in the --data-dir of k0s,
+                      /var/lib/k0s/kubelet.conf and /etc/kubernetes/kubelet.conf)
   --once              scan once instead of until a process matches
   --dry-run           print what would be written, write nothing; needs no cluster
   --interval-ms N     time between two scans, 10 to 60000, instead of the file's poll_interval_ms
@@ -47,15 +48,16 @@ Exit status
   3  the configuration is refused; the message names file, line and key
   4  the Node already carried a request; nothing is written
   5  the request cannot be written: no such Node, no permission, Node replaced meanwhile
-  6  a tool is missing or of the wrong kind, or the processes of this machine cannot be seen
+  6  a tool is missing or of the wrong kind, or the processes of this machine cannot be seen (with --once: one of them)
   129, 130, 143  ended by HUP, INT, TERM
 
 The configuration: a subset of TOML
   match_commands = ["java", 'idea']            command names, equal byte for byte
   match_argv_substrings = ["com.intellij"]     fixed strings within the arguments, joined by one space
   poll_interval_ms = 250                       plain decimal digits
-Arrays may span lines, have comments and a final comma. At most 200 entries in both lists.
-Refused, though TOML: backslashes in "…" (write '…'), quoted and dotted keys, tables, """ and ''' strings, other forms of a number.
+Arrays may span lines, have comments and a final comma. The file has at most 512 KiB. An entry that cannot be used, and those after
+the first 200 of both lists, are skipped with a warning. If none is left, the file is refused.
+Refused, though TOML: quoted and dotted keys, tables, """ and ''' strings, other forms of a number.
 
 Limits
   pgrep reads the first 128 KiB of a process's arguments. A program that starts and ends between two scans is not seen. Ancestors of this
@@ -93,52 +95,68 @@ die() {
 # ------------------------------------------------------------------------------------------------------------- the configuration
 
 COMMANDS=()
+NAMES=() # COMMANDS without pasted quotes and blanks
 SUBSTRINGS=()
 INTERVAL_MS=250
 
 refuse() { die "$BAD_CONFIG" "$config_file:$line_number: $*"; }
 
-# TOKEN matches the next token: a key with its '=', a bracket, a comma, a string or a number. The
-# second group is the rest of the line.
-readonly TOKEN=$'^([A-Za-z0-9_-]+[ \t]*=|[][,]|\'[^\']*\'|"[^"\\\\]*"|[0-9]+)[ \t]*(.*)$'
+warn() { ((++warnings > MAX_WARNINGS)) || log "warning: $config_file:$line_number: $*"; }
+
+# TOKEN matches the next token: a key with its '=', a bracket, a comma, a string or a number.
+readonly STRING=$'(\'[^\']*\'|"([^"\\\\]|\\\\.)*")'
+readonly TOKEN="^([A-Za-z0-9_-]+[[:blank:]]*=|[][,]|$STRING|[0-9]+)[[:blank:]]*"
+readonly ESCAPE='^([^\]*)\\(u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|[btnfr"\])(.*)$'
 readonly UTF8=$'^([\x01-\x7f]|[\xc2-\xdf][\x80-\xbf]|\xe0[\xa0-\xbf][\x80-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf][\x80-\xbf]|\xed[\x80-\x9f][\x80-\xbf]|\xf0[\x90-\xbf][\x80-\xbf][\x80-\xbf]|[\xf1-\xf3][\x80-\xbf][\x80-\xbf][\x80-\xbf]|\xf4[\x80-\x8f][\x80-\xbf][\x80-\xbf])*$'
 
 # read_config sets COMMANDS, SUBSTRINGS and INTERVAL_MS. expect is the next token: key, value,
 # entry, comma or end.
 read_config() {
-  local config_file=$1 line rest line_number=0 expect=key key='' seen=' '
+  local config_file=$1 line rest line_number=0 expect=key key='' seen=' ' text warnings=0 skipped='' full=''
   [[ -f $config_file || -p $config_file ]] || die "$BAD_CONFIG" "$config_file: no such file; name one with --config"
   [[ -r $config_file ]] || die "$BAD_CONFIG" "$config_file: not readable"
-  while IFS= read -r line || [[ -n $line ]]; do
+  IFS= read -r -N $((MAX_FILE_BYTES + 1)) text < <(tr '\0' '\1' <"$config_file" 2>/dev/null) || true # bash drops NUL bytes silently
+  ((${#text} <= MAX_FILE_BYTES)) || die "$BAD_CONFIG" "$config_file: more than the limit of $MAX_FILE_BYTES bytes; shorten it"
+  [[ $text != $'\xef\xbb\xbf'* ]] || text=${text:3} # byte order mark
+  [[ ${text: -1} != $'\n' ]] || text=${text:0:-1}
+  while IFS= read -r line; do
     line_number=$((line_number + 1))
-    rest=${line%$'\r'}
-    [[ $rest =~ $UTF8 && ! $rest =~ [$'\x01'-$'\x08'$'\x0a'-$'\x1f'$'\x7f'] ]] || refuse "a control character, or not UTF-8"
     read_line
-  done < <(tr '\0' '\1' <"$config_file") # bash drops NUL bytes silently
+  done <<<"$text"
   [[ $expect == key ]] || refuse "$key: the array is not closed; add ']'"
+  [[ -z $skipped ]] || ((${#COMMANDS[@]} + ${#SUBSTRINGS[@]})) || die "$BAD_CONFIG" "$skipped"
+  ((warnings <= MAX_WARNINGS)) || log "warning: $config_file: $((warnings - MAX_WARNINGS)) more warnings"
 }
 
 read_line() {
-  rest=${rest#"${rest%%[! $'\t']*}"}
+  [[ ${line: -1} != $'\r' ]] || line=${line:0:-1}
+  [[ $line != *[!\ -~]* || $line =~ $UTF8 && ! $line =~ [$'\x01'-$'\x08'$'\x0a'-$'\x1f'$'\x7f'] ]] ||
+    refuse "a control character, or not UTF-8; save the file as UTF-8, with LF or CRLF"
+  IFS=$' \t' read -r rest <<<"$line"
   while [[ -n $rest && $rest != '#'* ]]; do
-    [[ $rest =~ $TOKEN ]] || refuse "${key:-the file}: unexpected '$rest'; see --help for the subset of TOML that this tool reads"
-    rest=${BASH_REMATCH[2]}
+    [[ ${rest:0:2} != $'\xc2\xa0' ]] || refuse "a no-break space; replace it by a plain one"
+    [[ $rest =~ $TOKEN ]] || refuse "${key:-the file}: unexpected '${rest:0:80}'; see --help for the subset of TOML that this tool reads"
+    rest=${rest:${#BASH_REMATCH[0]}}
     read_token "${BASH_REMATCH[1]}"
+    # Entries over the limit are dropped together, because each token costs a copy of the line.
+    if [[ -n $full && $expect == entry && $rest =~ ^(${STRING}[[:blank:]]*,[[:blank:]]*)+ ]]; then rest=${rest:${#BASH_REMATCH[0]}}; fi
   done
   [[ $expect != value ]] || refuse "$key: no value"
   [[ $expect != end ]] || expect=key key=''
 }
 
 read_token() {
+  local example="${key:-match_commands} = [\"java\", \"idea\"]"
+  [[ $key != poll_interval_ms ]] || example="$key = 250"
   case $expect:$1 in
     key:*=) read_key "${1%=}" ;;
     "value:[") [[ $key != poll_interval_ms ]] && expect=entry ;;
     value:[0-9]*) [[ $key == poll_interval_ms ]] && read_interval "$1" ;;
-    entry:[\'\"]*) read_entry "${1:1:${#1}-2}" ;;
+    entry:[\'\"]*) read_entry "$1" ;;
     comma:,) expect=entry ;;
     entry:] | comma:]) expect=end ;;
     *) false ;;
-  esac || refuse "${key:-the file}: unexpected '$1'; an example: match_commands = [\"java\", \"idea\"]"
+  esac || refuse "${key:-the file}: unexpected '$1'; an example: $example"
 }
 
 read_key() {
@@ -161,14 +179,92 @@ read_interval() {
 # in_range expects digits only. It checks their number first, because bash overflows at 64 bits.
 in_range() { ((${#1} <= ${#MAX_INTERVAL_MS} && 10#$1 >= MIN_INTERVAL_MS && 10#$1 <= MAX_INTERVAL_MS)); }
 
+# read_entry STRING adds a string, given with its quotes, to the current list, or skips it.
 read_entry() {
-  [[ -n $1 ]] || refuse "$key: an empty string would match every process; remove it"
-  ((${#COMMANDS[@]} + ${#SUBSTRINGS[@]} < MAX_ENTRIES)) || refuse "$key: the two lists have more than $MAX_ENTRIES entries; shorten them"
+  local entry=${1:1:${#1}-2} nul='' bare fault='' doubt='' shown
   expect=comma
-  [[ $key == match_commands ]] || { SUBSTRINGS+=("$1") && return; }
-  [[ $1 != */* ]] || refuse "$key: $1: a command name has no '/'; give the last part of the path, or use match_argv_substrings"
-  [[ ! $1 =~ $MACHINERY && $1 != systemd && $1 != init ]] || refuse "$key: $1: always runs on a node, so it can't show that the owner is back; remove it"
-  COMMANDS+=("$1")
+  [[ $1 == \'* ]] || unescape
+  shown=${entry:0:64}
+  shown=\"${shown//[[:cntrl:]]/?}\"
+  if ((${#COMMANDS[@]} + ${#SUBSTRINGS[@]} == MAX_ENTRIES)); then
+    [[ -n $full ]] || warn "$key: the two lists have more than $MAX_ENTRIES entries; shorten them (skipped from $shown on)"
+    full=1
+    return
+  fi
+  strip "$entry"
+  "check_$key"
+  [[ -z $nul && $entry != *$'\n'* ]] || fault='an entry is one line without NUL'
+  if [[ -n $fault ]]; then
+    : "${skipped:=$config_file:$line_number: $key: $shown: $fault}"
+    warn "$key: $shown: $fault (skipped)"
+    return
+  fi
+  [[ -z $doubt ]] || warn "$key: $shown: $doubt"
+  if [[ $key == match_commands ]]; then COMMANDS+=("$entry") NAMES+=("$bare"); else SUBSTRINGS+=("$entry"); fi
+}
+
+# check_match_commands sets fault if the entry cannot be used, and doubt if it is probably a mistake.
+check_match_commands() {
+  [[ -n $bare ]] || fault='an empty string would match every process; remove it'
+  [[ $bare != */* ]] || fault="a command name has no '/'; give the last part of the path, or use match_argv_substrings"
+  [[ ! $bare =~ $MACHINERY && $bare != systemd && $bare != init ]] || fault="always runs on a node, so it can't show that the owner is back; remove it"
+  [[ $bare == "$entry" ]] || doubt='also matches without the quotes and blanks around it; remove them'
+  [[ $bare != *' -'* && ($bare != *' '* || ${#bare} -le $COMM_BYTES) ]] ||
+    doubt='is compared with the name of a program, without arguments; for a command line, use match_argv_substrings'
+  [[ $bare != *[,\;]* ]] || doubt='is one name, not a list; give each program an entry of its own'
+}
+
+check_match_argv_substrings() {
+  [[ -n $entry ]] || fault='an empty string would match every process; remove it'
+  [[ $entry != *[,\;]' '* ]] || doubt='is one text, not a list; give each program an entry of its own'
+  [[ $bare == "$entry" ]] || doubt='is searched for with the quotes and blanks around it; remove them unless the arguments have them'
+}
+
+# Blanks include no-break space, zero-width space and byte order mark; quotes the typographic ones.
+readonly BLANKS=$'([ \t\r]|\xc2\xa0|\xe2\x80\x8b|\xef\xbb\xbf)+' QUOTE=$'([\'"`]|\xe2\x80[\x98\x99\x9c\x9d])'
+
+# strip sets bare to an entry without the blanks and the pair of quotes around it.
+strip() {
+  trim "$1"
+  [[ $bare =~ ^$QUOTE(.*)$QUOTE$ ]] || return 0
+  local inner=${BASH_REMATCH[2]}
+  [[ $inner =~ $QUOTE ]] || trim "$inner"
+}
+
+trim() {
+  bare=$1
+  [[ ! $bare =~ ^$BLANKS ]] || bare=${bare:${#BASH_REMATCH[0]}}
+  [[ ! $bare =~ $BLANKS$ ]] || bare=${bare:0:-${#BASH_REMATCH[0]}}
+}
+
+# unescape replaces the escape sequences in entry. It sets nul for a NUL, which bash cannot store.
+unescape() {
+  local out='' char
+  while [[ $entry == *\\* ]]; do
+    [[ $entry =~ $ESCAPE ]] || refuse "$key: after a backslash, one of b t n f r \" \\ uXXXX UXXXXXXXX; or write '…', where it stands for itself"
+    entry=${BASH_REMATCH[3]}
+    char=${BASH_REMATCH[2]}
+    out+=${BASH_REMATCH[1]}
+    case $char in
+      [uU]*) encode_utf8 "$((16#${char:1}))" ;;
+      \") ;;
+      *) printf -v char '%b' "\\$char" ;;
+    esac
+    out+=$char
+  done
+  entry=$out$entry
+}
+
+# encode_utf8 sets char. The \u of printf follows the locale, which is C here.
+encode_utf8() {
+  local n=$1 more bytes=() marks=(0 0xc0 0xe0 0xf0)
+  ((n != 0)) || nul=1
+  ((n < 0xd800 || n > 0xdfff && n <= 0x10ffff)) || refuse "$key: no character has the number of that \\u escape"
+  more=$(((n >= 0x80) + (n >= 0x800) + (n >= 0x10000)))
+  bytes=($((marks[more] | n >> 6 * more)))
+  while ((more--)); do bytes+=($((0x80 | n >> 6 * more & 0x3f))); done
+  printf -v char '\\x%02x' "${bytes[@]}"
+  printf -v char '%b' "$char"
 }
 
 # ----------------------------------------------------------------------------------------------------------- one process in /proc
@@ -281,11 +377,14 @@ matches() {
 # first_command reads arguments only if the name is not sufficient, because reading them can block.
 # Node.js 24 and later replace their command name by that of the main thread.
 first_command() {
-  local program='' script='' original=''
+  local program='' script='' original='' i name
   [[ ! $comm =~ ^$INTERPRETER$ && ${#comm} -lt $COMM_BYTES && $comm != *MainThread ]] || read_program "$1"
   [[ $comm != *MainThread ]] || original=${program##*/}
-  for entry in "${COMMANDS[@]}"; do
-    if runs "$1" "$comm" "$entry" || runs "$1" "${original:0:COMM_BYTES}" "$entry"; then return 0; fi
+  for i in "${!COMMANDS[@]}"; do
+    entry=${COMMANDS[i]}
+    for name in "$entry" "${NAMES[i]-$entry}"; do
+      if runs "$1" "$comm" "$name" || runs "$1" "${original:0:COMM_BYTES}" "$name"; then return 0; fi
+    done
   done
   return 1
 }
@@ -350,55 +449,70 @@ pattern() {
   regex="(${out#|})"
 }
 
-# candidates sets found to the PIDs that pgrep prints. They are then checked in /proc. It does not
-# use $(…), which would delay signals until pgrep ends.
-candidates() {
+# collect COMMAND… adds the PIDs that a command prints to found, and sets at from its lines "at PID".
+# It fails if the command stalls. Reading the arguments of a process can block forever while its
+# memory map is locked, and even SIGKILL may then have no effect, so the command is not awaited.
+# $(…) would delay signals until the command ends.
+collect() {
   local output status line
-  found=()
-  exec {output}< <(exec pgrep "$@" 2>/dev/null)
+  exec {output}< <("$@" 2>/dev/null)
   child=$!
   while true; do
-    read -r -t "$PGREP_SECONDS" -u "$output" line
+    read -r -t "$STALL_SECONDS" -u "$output" line
     status=$? # above 128: timeout
     ((status == 0)) || break
-    found+=("$line")
+    if [[ $line == 'at '* ]]; then at=${line#at }; else found+=("$line"); fi
   done
   exec {output}<&-
-  if ((status > 128)); then give_up_on_pgrep; else reap_pgrep; fi
-}
-
-reap_pgrep() {
-  local status
-  wait "$child"
-  status=$?
+  if ((status > 128)); then
+    kill "$child" 2>/dev/null
+  else
+    wait "$child"
+    line=$?
+    ((line <= 1)) || die "$CANNOT_WATCH" "pgrep failed with status $line"
+  fi
   child=''
-  ((status <= 1)) || die "$CANNOT_WATCH" "pgrep failed with status $status"
+  ((status <= 128))
 }
 
-# give_up_on_pgrep kills pgrep without waiting for it. pgrep reads the arguments of all processes,
-# whatever its options are, and such a read can block forever while the process's memory map is
-# locked. Even SIGKILL may then have no effect.
-give_up_on_pgrep() {
-  kill "$child" 2>/dev/null
-  child=''
-  [[ -n $pgrep_hung ]] || log "pgrep hangs at a process whose arguments cannot be read: matching names without it, and arguments only up to that process"
-  pgrep_hung=1
+# walk LIST does the work of pgrep, and names each process before it reads its arguments.
+walk() {
+  local pid comm
+  for pid in /proc/[0-9]*; do
+    pid=${pid#/proc/}
+    [[ $blocked != *" $1:$pid "* ]] || continue
+    echo "at $pid"
+    [[ $1 == substring ]] || { read_comm "$pid" && [[ $comm =~ ^($commands_regex)$ ]]; } || continue
+    if "first_$1" "$pid"; then echo "$pid"; fi
+  done
 }
 
-all_processes() {
-  found=(/proc/[0-9]*)
-  found=("${found[@]#/proc/}")
+# candidates LIST OPTION REGEX sets found to the processes that may match. pgrep reads the arguments
+# of all processes, whatever its options are, and prints nothing until it has.
+candidates() {
+  local at=''
+  found=()
+  if ((SECONDS >= retry_at)); then
+    blocked=' '
+    collect exec pgrep "$2" -- "$3" && return
+    ((retry_at)) || log "pgrep is slow or hangs: reading /proc without it"
+    retry_at=$((SECONDS + RETRY_SECONDS))
+  fi
+  until collect walk "$1"; do
+    [[ -z $at ]] || blocked+="$1:$at "
+    at=''
+  done
 }
 
 # sweep sets pid, comm and entry of the first match. Names are checked first, because reading
 # arguments is slower and can block.
 sweep() {
   if ((${#COMMANDS[@]})); then
-    if [[ -n $pgrep_hung ]]; then all_processes; else candidates -x -- "$commands_regex"; fi
+    candidates command -x "$commands_regex"
     for pid in "${found[@]}"; do matches command "$pid" && return; done
   fi
   if ((${#SUBSTRINGS[@]})); then
-    candidates -f -- "$substrings_regex"
+    candidates substring -f "$substrings_regex"
     for pid in "${found[@]}"; do matches substring "$pid" && return; done
   fi
   return 1
@@ -413,12 +527,13 @@ pause() {
 }
 
 wait_for_match() {
-  local found regex commands_regex substrings_regex pgrep_hung=''
-  pattern "$COMM_BYTES" "${COMMANDS[@]}"
+  local found regex commands_regex substrings_regex retry_at=0 blocked=' '
+  pattern "$COMM_BYTES" "${COMMANDS[@]}" "${NAMES[@]}"
   commands_regex="$regex|$INTERPRETER|.*MainThread"
   pattern "$PGREP_BYTES" "${SUBSTRINGS[@]}"
   substrings_regex=$regex
   until sweep; do
+    [[ -z $once || $blocked == ' ' ]] || die "$CANNOT_WATCH" "process ${blocked##*:}cannot be read and may match; no other does"
     [[ -z $once ]] || return 1
     pause "$INTERVAL_MS"
   done
@@ -526,12 +641,16 @@ check_flags() {
   [[ -z $dry_run ]] || return 0
   [[ -n $node_name ]] || die "$BAD_USAGE" "--node-name is missing: the name of this machine's Node; or --dry-run"
   [[ $node_name =~ ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$ ]] || die "$BAD_USAGE" "--node-name: '$node_name' cannot be the name of a Node"
-  [[ -n $kubeconfig ]] || find_kubeconfig
+  [[ -n $kubeconfig ]] || find_kubeconfig /etc/systemd/system/k0sworker.service
   [[ -f $kubeconfig && -r $kubeconfig ]] || die "$BAD_USAGE" "--kubeconfig: $kubeconfig is not a readable file"
 }
 
+# find_kubeconfig UNIT also tries the --data-dir in the unit of k0s.
 find_kubeconfig() {
-  for kubeconfig in /var/lib/k0s/kubelet.conf /etc/kubernetes/kubelet.conf; do
+  local unit='' data=/var/lib/k0s
+  { IFS= read -r -d '' unit <"$1"; } 2>/dev/null
+  [[ ! $unit =~ --data-dir[=\ \"]+([^[:space:]\"]+) ]] || data=${BASH_REMATCH[1]}
+  for kubeconfig in "$data/kubelet.conf" /var/lib/k0s/kubelet.conf /etc/kubernetes/kubelet.conf; do
     [[ ! -e $kubeconfig ]] || return 0
   done
   die "$BAD_USAGE" "no kubelet credential in its usual places; name one with --kubeconfig"

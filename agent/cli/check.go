@@ -55,14 +55,14 @@ func checkCommand(env Env, o *options) *cobra.Command {
 }
 
 func check(ctx context.Context, env Env, path string) (report, error) {
-	c, err := readConfig(ctx, env, path)
+	c, ofEntries, err := readConfig(ctx, env, path)
 	if err != nil {
 		return report{}, err
 	}
 	found, err := hits(ctx, env, match.New(c))
 	return report{
 		File: path, Hash: c.Hash(), Commands: len(c.MatchCommands), Substrings: len(c.MatchArgvSubstrings),
-		Warnings: warnings(c), Matches: found,
+		Warnings: append(warnings(c), ofEntries...), Matches: found,
 	}, err
 }
 
@@ -79,18 +79,15 @@ func warnings(c reclaim.Config) []string {
 
 // readConfig reads a configuration and returns an error where the agent would refuse it. A missing
 // file has its own explanation.
-func readConfig(ctx context.Context, env Env, path string) (reclaim.Config, error) {
-	c, err := config.Read(path)
+func readConfig(ctx context.Context, env Env, path string) (reclaim.Config, []string, error) {
+	c, warnings, err := config.Read(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("there is no configuration file %s, so no process can match; --config names another file", path)
 	}
-	if err == nil {
-		err = checkInit(ctx, env, c)
-	}
 	if err != nil {
-		return c, &codedError{ExitUsage, err}
+		return c, nil, &codedError{ExitUsage, err}
 	}
-	return c, nil
+	return c, warnings, nil
 }
 
 // checkInit returns an error if PID 1 matches: the machine would leave the cluster each time it

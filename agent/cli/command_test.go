@@ -100,6 +100,17 @@ func TestConfiguration_RefusesWhatMatchesPID1(t *testing.T) {
 	}
 }
 
+func TestCheck_SkipsBadEntriesAndMatchesTheOthers(t *testing.T) {
+	h := newHost(t)
+	h.proc.Add(2, proctest.Process{Comm: "java", Argv: []string{"java"}})
+	path := h.config("match_commands = ['kubelet', '“java” ']\nmatch_argv_substrings = ['/sbin/init']")
+	require.Equal(t, ExitMatch, h.run("check", "--config", path))
+	require.Regexp(t, `warning: .*:1: match_commands: "kubelet": .*\(skipped\)`, h.out.String())
+	require.Regexp(t, `warning: .*:2: .* matches PID 1 .*\(skipped\)`, h.out.String())
+	require.Contains(t, h.out.String(), `match: PID 2 "java"`)
+	require.Contains(t, h.out.String(), "running processes that match: 1")
+}
+
 func TestExplain(t *testing.T) {
 	h := newHost(t)
 	h.proc.Add(2, proctest.Process{Comm: "vim", Argv: []string{"vim", "notes-com.intellij.txt"}})

@@ -20,9 +20,12 @@ func explainCommand(env Env, o *options) *cobra.Command {
 			if err != nil || pid < 1 {
 				return &codedError{ExitUsage, fmt.Errorf("%q is not a process id", args[0])}
 			}
-			c, err := readConfig(cmd.Context(), env, o.config)
+			c, warnings, err := readConfig(cmd.Context(), env, o.config)
 			if err != nil {
 				return err
+			}
+			for _, warning := range warnings {
+				fmt.Fprintln(env.Err, "warning:", warning)
 			}
 			p, err := readProcess(cmd.Context(), env, pid)
 			if err != nil {

@@ -34,12 +34,14 @@ type Snapshot struct {
 	Present bool
 	// Fault is why the file on disk is not in force. It is nil if the file is valid or missing.
 	Fault error
+	// Warnings name the entries of the file that are skipped, or probably mistakes.
+	Warnings []string
 }
 
 // File follows one configuration file.
 type File struct {
 	path string
-	// check refuses a valid configuration that cannot be used on this host.
+	// check refuses valid entries that cannot be used on this host.
 	check   func(reclaim.Config) error
 	log     *slog.Logger
 	current Snapshot
@@ -48,19 +50,23 @@ type File struct {
 	reload  chan struct{}
 }
 
-// New returns a File that follows path once Run is called. check may refuse a configuration that
-// cannot be used on this host.
+// New returns a File that follows path once Run is called. check is as for Read.
 func New(path string, check func(reclaim.Config) error, log *slog.Logger) *File {
 	return &File{path: path, check: check, log: log, updates: latest.New[Snapshot](), reload: make(chan struct{}, 1)}
 }
 
-// Read reads the file once. A missing file is an error.
-func Read(path string) (reclaim.Config, error) {
+// Read reads the file once. A missing file is an error. check refuses a configuration that cannot be
+// used on this host; the entries that cause this are skipped with a warning.
+func Read(path string, check func(reclaim.Config) error) (c reclaim.Config, warnings []string, err error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return reclaim.Config{}, fmt.Errorf("reading the configuration: %w", err)
+		return reclaim.Config{}, nil, fmt.Errorf("reading the configuration: %w", err)
 	}
-	return reclaim.Parse(path, data)
+	c, warnings, err = reclaim.Load(path, data, nil)
+	if err == nil && check(c) != nil { // check reads /proc, so it is not called per entry without need
+		return reclaim.Load(path, data, check)
+	}
+	return c, warnings, err
 }
 
 // Updates delivers the first snapshot soon after Run starts, and then each change.
@@ -121,17 +127,14 @@ func (f *File) load() {
 // next returns the snapshot after reading the file once. A missing file means that there is nothing
 // to match. An invalid file changes nothing.
 func (f *File) next() Snapshot {
-	c, err := Read(f.path)
-	if err == nil {
-		err = f.check(c)
-	}
+	c, warnings, err := Read(f.path, f.check)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return Snapshot{Config: reclaim.Config{PollIntervalMS: reclaim.DefaultPollIntervalMS}}
 	case err != nil:
 		return Snapshot{Config: f.current.Config, Present: f.current.Present, Fault: err}
 	}
-	return Snapshot{Config: c, Present: true}
+	return Snapshot{Config: c, Present: true, Warnings: warnings}
 }
 
 func same(a, b Snapshot) bool {
@@ -146,6 +149,9 @@ func text(err error) string {
 }
 
 func (f *File) report() {
+	for _, warning := range f.current.Warnings {
+		f.log.Warn("configuration entry needs attention", "warning", warning)
+	}
 	c := f.current.Config
 	switch {
 	case f.current.Fault != nil && f.current.Present:

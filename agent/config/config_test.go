@@ -50,15 +50,19 @@ func refuseInit(c reclaim.Config) error {
 	return nil
 }
 
-func TestFile_KeepsTheLastConfigurationIfCheckFails(t *testing.T) {
+func TestFile_SkipsWhatCheckRefusesUnlessNothingIsLeft(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "reclaim.toml")
 	require.NoError(t, os.WriteFile(path, []byte(java), 0o600))
 	f := follow(t, path)
 	f.wantCommand("java")
-	require.NoError(t, os.WriteFile(path, []byte(idea+"match_argv_substrings = ['init']\n"), 0o600))
+	require.NoError(t, os.WriteFile(path, []byte("match_argv_substrings = ['init']\n"), 0o600))
 	s := f.next()
 	require.ErrorContains(t, s.Fault, "matches PID 1")
 	require.Equal(t, []string{"java"}, s.Config.MatchCommands)
+
+	require.NoError(t, os.WriteFile(path, []byte(idea+"match_argv_substrings = ['init']\n"), 0o600))
+	f.wantCommand("idea")
+	require.Contains(t, f.log.String(), ":2: matches PID 1 (skipped)")
 }
 
 func (f followed) next() Snapshot {

@@ -1,6 +1,7 @@
 package match
 
 import (
+	"slices"
 	"strings"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -18,9 +19,13 @@ const commBytes = 15
 // Rule is the entry of the configuration that a process matches.
 type Rule struct{ List, Entry string }
 
+// command is a name that an entry of match_commands stands for.
+type command struct{ entry, name string }
+
 // Matcher matches processes against one configuration. It is immutable and safe for concurrent use.
 type Matcher struct {
-	config reclaim.Config
+	config   reclaim.Config
+	commands []command
 	// comms are the entries of match_commands, cut to commBytes.
 	comms map[string]bool
 	// scripts finds an argument that is the path of a script in match_commands.
@@ -28,14 +33,17 @@ type Matcher struct {
 	substrings *search
 }
 
-// New prepares a configuration. An empty entry, which reclaim.Parse refuses, matches nothing.
+// New prepares a configuration. An empty entry, which reclaim.Parse skips, matches nothing.
 func New(c reclaim.Config) *Matcher {
 	m := &Matcher{config: c, comms: map[string]bool{}}
 	var scripts, substrings [][]byte
 	for _, entry := range c.MatchCommands {
-		if entry != "" {
-			m.comms[cutComm(entry)] = true
-			scripts = append(scripts, []byte("/"+entry+"\x00"))
+		for _, name := range slices.Compact([]string{entry, reclaim.Bare(entry)}) {
+			if name != "" {
+				m.commands = append(m.commands, command{entry, name})
+				m.comms[cutComm(name)] = true
+				scripts = append(scripts, []byte("/"+name+"\x00"))
+			}
 		}
 	}
 	for _, entry := range c.MatchArgvSubstrings {
@@ -68,9 +76,9 @@ func (m *Matcher) MayMatchArgs(cmdline []byte) bool {
 // rule returns the first entry that p matches: commands before substrings, each in the order of the
 // file.
 func (m *Matcher) rule(p Process) (Rule, bool) {
-	for _, entry := range m.config.MatchCommands {
-		if entry != "" && p.runs(entry) {
-			return Rule{ListCommands, entry}, true
+	for _, c := range m.commands {
+		if p.runs(c.name) {
+			return Rule{ListCommands, c.entry}, true
 		}
 	}
 	args := strings.Join(p.Argv, " ")

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/pelletier/go-toml/v2"
@@ -26,6 +25,9 @@ type Config struct {
 	MatchArgvSubstrings []string `toml:"match_argv_substrings"`
 	// PollIntervalMS is the time between two sweeps of /proc, in milliseconds.
 	PollIntervalMS int64 `toml:"poll_interval_ms"`
+
+	// writtenHash is the hash of the file's values, if Load has skipped some of them.
+	writtenHash string
 }
 
 // PollInterval is the time between two sweeps of /proc.
@@ -46,29 +48,17 @@ func (c Config) Encode() ([]byte, error) {
 }
 
 // Hash returns a hash of the values. It is equal for files that differ only in their format.
+// It covers the entries that Load has skipped, so that the writer of a file and all versions of the
+// agent agree on it.
 func (c Config) Hash() string {
+	if c.writtenHash != "" {
+		return c.writtenHash
+	}
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %q %d", c.MatchCommands, c.MatchArgvSubstrings, c.PollIntervalMS)
 	return hex.EncodeToString(h.Sum(nil))[:16]
 }
 
-// minSubstringBytes excludes entries of one and two letters from the argument search: "go" would
-// match most command lines.
-const minSubstringBytes = 3
-
-// ConfigFor returns the configuration for spec.killIfCommands. An entry with '/' or a space can
-// only match arguments. An entry under three bytes is only compared with command names. Any other
-// is used for both.
-func ConfigFor(killIfCommands []string) Config {
-	c := Config{MatchCommands: []string{}, MatchArgvSubstrings: []string{}, PollIntervalMS: DefaultPollIntervalMS}
-	for _, entry := range killIfCommands {
-		onlyArgv := strings.ContainsAny(entry, "/ ")
-		if !onlyArgv {
-			c.MatchCommands = append(c.MatchCommands, entry)
-		}
-		if onlyArgv || len(entry) >= minSubstringBytes {
-			c.MatchArgvSubstrings = append(c.MatchArgvSubstrings, entry)
-		}
-	}
-	return c
+func emptyConfig() Config {
+	return Config{MatchCommands: []string{}, MatchArgvSubstrings: []string{}, PollIntervalMS: DefaultPollIntervalMS}
 }

@@ -1,6 +1,7 @@
 package reclaim
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -17,7 +18,7 @@ const (
 )
 
 // MaxEntries limits both lists together, because each entry costs time at every program start. 100
-// killIfCommands result in 200 entries.
+// killIfCommands result in 200 entries. Further ones are skipped.
 const MaxEntries = 200
 
 // MaxFileBytes limits the size of a configuration. 100 entries of 256 characters in both lists take
@@ -25,28 +26,74 @@ const MaxEntries = 200
 // make any node read a large file again and again.
 const MaxFileBytes = 512 << 10
 
-// Parse parses a configuration. file is only used in errors, which have the form file:line: key:
-// cause; remedy. The syntax tree is checked first, because the library accepts keys in any case and
-// reports a wrong element without its line.
+// maxWarnings limits the warnings about single entries of one file.
+const maxWarnings = 20
+
+// Parse is Load without warnings and without a check for one host.
 func Parse(file string, data []byte) (Config, error) {
+	c, _, err := Load(file, data, nil)
+	return c, err
+}
+
+// Load parses a configuration. An entry that cannot be used is skipped with a warning, so that the
+// others still protect the owner. If no entry is left, that is an error. check may be nil; it is
+// called with a Config for each entry, which is skipped if it returns an error.
+//
+// file is only used in errors and warnings, which have the form file:line: key: cause; remedy.
+func Load(file string, data []byte, check func(Config) error) (c Config, warnings []string, err error) {
 	if len(data) > MaxFileBytes {
-		return Config{}, fmt.Errorf("%s: %d bytes, more than the limit of %d; shorten the lists", file, len(data), MaxFileBytes)
+		return Config{}, nil, fmt.Errorf("%s: %d bytes, more than the limit of %d; shorten the lists", file, len(data), MaxFileBytes)
 	}
-	c := Config{MatchCommands: []string{}, MatchArgvSubstrings: []string{}, PollIntervalMS: DefaultPollIntervalMS}
-	p := unstable.Parser{}
-	p.Reset(data)
-	for p.NextExpression() {
-		if err := c.set(&p, p.Expression()); err != nil {
-			return Config{}, fmt.Errorf("%s:%w", file, err)
+	if bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) {
+		return Config{}, nil, fmt.Errorf("%s:1: the file is UTF-16; save it as UTF-8", file)
+	}
+	l := loader{file: file, check: check, config: emptyConfig(), written: emptyConfig()}
+	if err := l.read(bytes.TrimPrefix(data, []byte("\ufeff"))); err != nil {
+		return Config{}, nil, err
+	}
+	if l.firstSkipped != nil && l.config.Inert() {
+		return Config{}, nil, l.firstSkipped
+	}
+	if l.firstSkipped != nil || l.full {
+		l.written.PollIntervalMS = l.config.PollIntervalMS
+		l.config.writtenHash = l.written.Hash()
+	}
+	if l.unreported > 0 {
+		l.warnings = append(l.warnings, fmt.Sprintf("%s: %d more warnings", file, l.unreported))
+	}
+	return l.config, l.warnings, nil
+}
+
+// loader is the state of one call of Load.
+type loader struct {
+	file   string
+	check  func(Config) error
+	parser unstable.Parser
+	// config has the entries in force, written has all.
+	config, written Config
+	firstSkipped    error
+	// full is true once an entry was skipped because of MaxEntries.
+	full       bool
+	warnings   []string
+	unreported int
+}
+
+// read checks the syntax tree first, because the library accepts keys in any case and reports a
+// wrong element without its line.
+func (l *loader) read(data []byte) error {
+	l.parser.Reset(data)
+	for l.parser.NextExpression() {
+		if err := l.set(l.parser.Expression()); err != nil {
+			return err
 		}
 	}
-	if err := syntax(file, data); err != nil {
-		return Config{}, err
+	if err := syntax(l.file, data); err != nil {
+		return err
 	}
-	if err := p.Error(); err != nil {
-		return Config{}, fmt.Errorf("%s: %w", file, err)
+	if err := l.parser.Error(); err != nil {
+		return fmt.Errorf("%s: %w", l.file, err)
 	}
-	return c, nil
+	return nil
 }
 
 // syntax returns an error if data is not valid TOML. Duplicate keys are not.
@@ -55,7 +102,10 @@ func syntax(file string, data []byte) error {
 	err := toml.Unmarshal(data, &anything)
 	var at *toml.DecodeError
 	if errors.As(err, &at) {
-		line, _ := at.Position()
+		line, column := at.Position()
+		if noBreakSpaceAt(data, line, column) {
+			return fmt.Errorf("%s:%d: not valid TOML: a no-break space; replace it by a plain one", file, line)
+		}
 		return fmt.Errorf("%s:%d: not valid TOML: %s", file, line, strings.TrimPrefix(at.Error(), "toml: "))
 	}
 	if err != nil {
@@ -64,30 +114,34 @@ func syntax(file string, data []byte) error {
 	return nil
 }
 
-// set applies one expression of the file to c. Its errors begin with the line number.
-func (c *Config) set(p *unstable.Parser, e *unstable.Node) error {
+// noBreakSpaceAt reports whether there is a no-break space at a position, which counts bytes from 1.
+// Text from web pages has them, and editors do not show them.
+func noBreakSpaceAt(data []byte, line, column int) bool {
+	for range line - 1 {
+		_, data, _ = bytes.Cut(data, []byte("\n"))
+	}
+	return bytes.HasPrefix(data[min(max(column-1, 0), len(data)):], []byte("\u00a0"))
+}
+
+// set applies one expression of the file.
+func (l *loader) set(e *unstable.Node) error {
 	if e.Kind != unstable.KeyValue {
-		return fmt.Errorf("%d: a table is not expected here; the file has three keys: %s, %s, %s",
-			lineOf(p, e), keyCommands, keySubstrings, keyInterval)
+		return l.errorAt(e, "a table is not expected here; the file has three keys: %s, %s, %s", keyCommands, keySubstrings, keyInterval)
 	}
 	key, first := keyOf(e)
 	switch key {
-	case keyCommands:
-		return c.setStrings(p, e.Value(), key, first, &c.MatchCommands, checkCommand)
-	case keySubstrings:
-		return c.setStrings(p, e.Value(), key, first, &c.MatchArgvSubstrings, checkSubstring)
+	case keyCommands, keySubstrings:
+		return l.setStrings(e.Value(), key, first)
 	case keyInterval:
-		return c.setInterval(e.Value(), lineOf(p, first))
+		return l.setInterval(e.Value(), first)
 	}
-	return fmt.Errorf("%d: unknown key %q; the keys are %s, %s and %s", lineOf(p, first), cut(key, MaxReasonBytes), keyCommands, keySubstrings, keyInterval)
+	return l.errorAt(first, "unknown key %q; the keys are %s, %s and %s", cut(key, MaxReasonBytes), keyCommands, keySubstrings, keyInterval)
 }
 
-// setStrings applies an array. at is the last node before an error whose position is known. Its
-// line is computed only for an error, because that takes time in proportion to the size of the
-// file.
-func (c *Config) setStrings(p *unstable.Parser, v *unstable.Node, key string, at *unstable.Node, dst *[]string, check func(string) string) error {
+// setStrings applies an array. at is the last node whose position is known.
+func (l *loader) setStrings(v *unstable.Node, key string, at *unstable.Node) error {
 	if v.Kind != unstable.Array {
-		return fmt.Errorf("%d: %s: want an array of strings, for example [\"java\"]", lineOf(p, at), key)
+		return l.errorAt(at, "%s: want an array of strings, for example [\"java\"]", key)
 	}
 	for it := v.Children(); it.Next(); {
 		n := it.Node()
@@ -98,53 +152,93 @@ func (c *Config) setStrings(p *unstable.Parser, v *unstable.Node, key string, at
 			at = n
 		}
 		if n.Kind != unstable.String {
-			return fmt.Errorf("%d: %s: every entry is a string in quotes, for example [\"java\"]", lineOf(p, at), key)
+			return l.errorAt(at, "%s: every entry is a string in quotes, for example [\"java\"]", key)
 		}
-		if fault := check(string(n.Data)); fault != "" {
-			return fmt.Errorf("%d: %s: %q: %s", lineOf(p, at), key, cut(string(n.Data), MaxReasonBytes), fault)
-		}
-		if len(c.MatchCommands)+len(c.MatchArgvSubstrings) == MaxEntries {
-			return fmt.Errorf("%d: %s: the two lists have more than %d entries; shorten them", lineOf(p, at), key, MaxEntries)
-		}
-		*dst = append(*dst, string(n.Data))
+		l.addEntry(key, string(n.Data), at)
 	}
 	return nil
 }
 
-func (c *Config) setInterval(v *unstable.Node, line int) error {
+func (l *loader) addEntry(key, entry string, at *unstable.Node) {
+	l.written.add(key, entry)
+	if len(l.config.MatchCommands)+len(l.config.MatchArgvSubstrings) == MaxEntries {
+		if !l.full {
+			l.warn(at, fmt.Sprintf("%s: the two lists have more than %d entries; shorten them (skipped from %q on)", key, MaxEntries, cut(entry, maxShortEntry)))
+		}
+		l.full = true
+		return
+	}
+	if err := l.refusal(key, entry); err != nil {
+		if l.firstSkipped == nil {
+			l.firstSkipped = l.errorAt(at, "%w", err)
+		}
+		l.warn(at, err.Error()+" (skipped)")
+		return
+	}
+	l.config.add(key, entry)
+	doubt := doubtSubstring(entry)
+	if key == keyCommands {
+		doubt = doubtCommand(entry)
+	}
+	if doubt != "" {
+		l.warn(at, key+": "+about(entry, doubt))
+	}
+}
+
+// refusal returns why an entry cannot be used, or nil.
+func (l *loader) refusal(key, entry string) error {
+	fault := checkSubstring(entry)
+	if key == keyCommands {
+		fault = checkCommand(entry)
+	}
+	if fault != "" {
+		return errors.New(key + ": " + about(entry, fault))
+	}
+	if l.check == nil {
+		return nil
+	}
+	var alone Config
+	alone.add(key, entry)
+	return l.check(alone)
+}
+
+func (c *Config) add(key, entry string) {
+	if key == keyCommands {
+		c.MatchCommands = append(c.MatchCommands, entry)
+	} else {
+		c.MatchArgvSubstrings = append(c.MatchArgvSubstrings, entry)
+	}
+}
+
+func (l *loader) setInterval(v, at *unstable.Node) error {
 	var holder struct {
 		N int64 `toml:"n"`
 	}
 	if v.Kind != unstable.Integer || toml.Unmarshal(append([]byte("n = "), v.Data...), &holder) != nil {
-		return fmt.Errorf("%d: %s: want a whole number of milliseconds, for example %d", line, keyInterval, DefaultPollIntervalMS)
+		return l.errorAt(at, "%s: want a whole number of milliseconds, for example %d", keyInterval, DefaultPollIntervalMS)
 	}
 	if holder.N < MinPollIntervalMS || holder.N > MaxPollIntervalMS {
-		return fmt.Errorf("%d: %s: %d is outside %d to %d milliseconds", line, keyInterval, holder.N, MinPollIntervalMS, MaxPollIntervalMS)
+		return l.errorAt(at, "%s: %d is outside %d to %d milliseconds", keyInterval, holder.N, MinPollIntervalMS, MaxPollIntervalMS)
 	}
-	c.PollIntervalMS = holder.N
+	l.config.PollIntervalMS = holder.N
 	return nil
 }
 
-// checkCommand returns what is wrong with an entry of match_commands, or an empty string.
-func checkCommand(s string) string {
-	if strings.Contains(s, "/") {
-		return "a command name has no '/'; give the last part of the path, or use " + keySubstrings
+func (l *loader) warn(at *unstable.Node, text string) {
+	if len(l.warnings) == maxWarnings {
+		l.unreported++
+		return
 	}
-	if s == "systemd" || s == "init" || IsMachinery(s) {
-		return "always runs on a node, so it can't show that the owner is back; remove it"
-	}
-	return checkSubstring(s)
+	l.warnings = append(l.warnings, l.errorAt(at, "%s", text).Error())
 }
 
-// checkSubstring returns what is wrong with an entry of either list, or an empty string.
-func checkSubstring(s string) string {
-	switch {
-	case s == "":
-		return "an empty string would match every process; remove it"
-	case strings.ContainsAny(s, "\x00\n"):
-		return "an entry is one line without NUL"
+// errorAt returns an error with file and line. Finding the line takes time in proportion to the size
+// of the file.
+func (l *loader) errorAt(n *unstable.Node, format string, args ...any) error {
+	if n.Raw.Length == 0 && n.Child() != nil {
+		n = n.Child()
 	}
-	return ""
+	return fmt.Errorf("%s:%d: %w", l.file, l.parser.Shape(n.Raw).Start.Line, fmt.Errorf(format, args...))
 }
 
 // keyOf returns a dotted key as it is written, and its first part.
@@ -157,11 +251,4 @@ func keyOf(e *unstable.Node) (joined string, first *unstable.Node) {
 		parts = append(parts, string(it.Node().Data))
 	}
 	return strings.Join(parts, "."), first
-}
-
-func lineOf(p *unstable.Parser, n *unstable.Node) int {
-	if n.Raw.Length == 0 && n.Child() != nil {
-		n = n.Child()
-	}
-	return p.Shape(n.Raw).Start.Line
 }

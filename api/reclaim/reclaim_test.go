@@ -1,6 +1,7 @@
 package reclaim
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,7 +77,7 @@ func TestParse_RefusesWithFileLineAndKey(t *testing.T) {
 		"table":              {"\n[match_commands]\na = 1", "f.toml:2: a table is not expected"},
 		"string for array":   {"match_commands = 'java'", "f.toml:1: match_commands: want an array"},
 		"number in array":    {"match_commands = ['java',\n 1]", "match_commands: every entry is a string"},
-		"empty string":       {"match_argv_substrings = ['x',\n\n '']", "f.toml:3: match_argv_substrings: \"\": an empty string"},
+		"empty string":       {"match_argv_substrings = [\n\n '']", "f.toml:3: match_argv_substrings: \"\": an empty string"},
 		"slash in command":   {"match_commands = ['/usr/bin/java']", "f.toml:1: match_commands: \"/usr/bin/java\": a command name has no '/'"},
 		"newline in command": {`match_commands = ["a\nb"]`, "f.toml:1: match_commands: \"a\\nb\": an entry is one line"},
 		"NUL":                {`match_argv_substrings = ["a\u0000b"]`, "one line without NUL"},
@@ -89,9 +90,9 @@ func TestParse_RefusesWithFileLineAndKey(t *testing.T) {
 		"not TOML":           {"match_commands = ['java'\npoll_interval_ms", "f.toml:2: not valid TOML"},
 		"too large":          {"match_commands = []\n#" + strings.Repeat("x", MaxFileBytes), "f.toml: 524309 bytes, more than the limit of 524288"},
 		"key of many parts":  {"\n" + strings.Repeat("a.", 100_000) + "a = 1", "f.toml:2: unknown key \"a.a.a."},
-		"fault at the end":   {"match_commands = [\n" + strings.Repeat("'a',\n", 199) + strings.Repeat("#\n", 100_000) + "'']", "f.toml:100201: match_commands: \"\": an empty"},
-		"too many entries":   {"match_commands = ['a']\nmatch_argv_substrings = [\n" + strings.Repeat("'a',\n", 200) + "]", "f.toml:202: match_argv_substrings: the two lists have more than 200 entries"},
-		"machinery":          {"match_commands = ['java',\n 'kubelet']", "f.toml:2: match_commands: \"kubelet\": always runs on a node"},
+		"fault at the end":   {"match_commands = [\n" + strings.Repeat("'a',\n", 199) + strings.Repeat("#\n", 100_000) + "1]", "f.toml:100201: match_commands: every entry"},
+		"no-break space":     {"\npoll_interval_ms =\u00a0250", "f.toml:2: not valid TOML: a no-break space"},
+		"UTF-16":             {"\xff\xfem\x00", "f.toml:1: the file is UTF-16; save it as UTF-8"},
 		"PID 1":              {"match_commands = ['systemd']", "f.toml:1: match_commands: \"systemd\": always runs on a node"},
 		"duplicate key":      {"poll_interval_ms = 10\npoll_interval_ms = 20", "f.toml:"},
 		"invalid UTF-8":      {"match_commands = ['\xff']", "f.toml:1: not valid TOML"},
@@ -111,21 +112,37 @@ func TestConfigFor(t *testing.T) {
 	require.True(t, ConfigFor([]string{}).Inert())
 }
 
+func TestConfigFor_ReadsPastedEntriesAndSkipsBadOnes(t *testing.T) {
+	for _, pasted := range []string{`"java"`, " 'java' ", "“java”", "`java`", "java\r", "\u200bjava\u00a0"} {
+		require.Equal(t, ConfigFor([]string{"java"}), ConfigFor([]string{"kubelet", pasted, "'systemd'", `""`, "'/'", "   "}), "%q", pasted)
+		require.Empty(t, Doubt(pasted))
+	}
+	c := ConfigFor([]string{"java ", `"a" "b"`})
+	require.Equal(t, []string{"java"}, c.MatchCommands)
+	require.Equal(t, []string{"java ", `"a" "b"`}, c.MatchArgvSubstrings)
+	for _, entry := range []string{" /opt/idea/", "java, idea", "java;idea"} {
+		require.NotEmpty(t, Doubt(entry), "%q", entry)
+	}
+}
+
+func TestLoad_HashCoversSkippedEntries(t *testing.T) {
+	for _, entry := range []string{"kubelet", "idea"} { // forbidden, and too many
+		written := Config{MatchCommands: append([]string{"java"}, slices.Repeat([]string{entry}, 30_000)...), PollIntervalMS: 20}
+		data, err := written.Encode()
+		require.NoError(t, err)
+		got, warnings, err := Load("f.toml", data, nil)
+		require.NoError(t, err)
+		require.Equal(t, written.Hash(), got.Hash())
+		require.LessOrEqual(t, len(got.MatchCommands), MaxEntries)
+		require.LessOrEqual(t, len(warnings), maxWarnings+1)
+	}
+}
+
 func FuzzConfigFor(f *testing.F) {
 	f.Add("java", "it's \"x\"\\")
 	f.Add("C:\\Games\\Steam.exe", "\x1b[31m\u202e")
 	f.Fuzz(func(t *testing.T, a, b string) {
 		want := ConfigFor([]string{strings.ToValidUTF8(a, "?"), strings.ToValidUTF8(b, "?")})
-		for _, s := range want.MatchArgvSubstrings {
-			if checkSubstring(s) != "" {
-				t.Skip("refused at admission")
-			}
-		}
-		for _, s := range want.MatchCommands {
-			if checkCommand(s) != "" {
-				t.Skip("refused at admission")
-			}
-		}
 		data, err := want.Encode()
 		require.NoError(t, err)
 		got, err := Parse("f.toml", data)

@@ -21,13 +21,18 @@ func TestParse_Conformance(t *testing.T) {
 		t.Run(row["file"], func(t *testing.T) {
 			data, err := os.ReadFile(filepath.Join(configs, row["file"]))
 			require.NoError(t, err)
-			got, err := Parse(row["file"], data)
+			got, warnings, err := Load(row["file"], data, nil)
 			if row["go"] == "refused" {
 				requireRefused(t, row, err)
 				return
 			}
 			require.NoError(t, err)
+			got.writtenHash = ""
 			require.Equal(t, accepted(t, row), got)
+			require.Equal(t, row["go"] == "warned", len(warnings) > 0, "%q", warnings)
+			if row["go"] == "warned" {
+				require.Contains(t, warnings[0], row["file"]+":"+row["line"]+": "+row["key"])
+			}
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package agentconfig
 
 import (
-	"errors"
 	"fmt"
 	"sync"
 
@@ -19,20 +18,21 @@ type list struct {
 	text, hash, textHash string
 	// faults name the invalid entries. The others are in config.
 	faults []string
+	// doubt names the first valid entry that is probably a mistake.
+	doubt string
 }
 
 // newList converts a spec. The CRD rejects invalid entries, but older objects may have them.
 func newList(sm *v1alpha1.ScheduledMachine) (list, error) {
 	var l list
-	var good []string
 	for i, entry := range sm.Spec.KillIfCommands {
-		if err := checkEntry(entry); err != nil {
+		if err := reclaim.CheckEntry(entry); err != nil {
 			l.faults = append(l.faults, fmt.Sprintf("spec.killIfCommands[%d]: %s", i, reclaim.CleanReason(err.Error())))
-			continue
+		} else if doubt := reclaim.Doubt(entry); doubt != "" && l.doubt == "" {
+			l.doubt = fmt.Sprintf("spec.killIfCommands[%d]: %s", i, reclaim.CleanReason(doubt))
 		}
-		good = append(good, entry)
 	}
-	l.config = reclaim.ConfigFor(good)
+	l.config = reclaim.ConfigFor(sm.Spec.KillIfCommands)
 	l.hash = l.config.Hash()
 	toml, err := l.config.Encode()
 	l.text = fmt.Sprintf("# spec.killIfCommands of ScheduledMachine %s/%s. Change it there: an edit here is overwritten.\n%s",
@@ -95,24 +95,4 @@ func (l *lists) keep(key childcluster.ClusterKey, now map[types.UID]remembered) 
 	if l.of[key] = now; len(now) == 0 {
 		delete(l.of, key)
 	}
-}
-
-// minArgvBytes is the CRD's minimum length of an entry that is only searched for in arguments.
-const minArgvBytes = 3
-
-// checkEntry returns an error for an invalid entry. It uses the same parser as the agent.
-func checkEntry(entry string) error {
-	config := reclaim.ConfigFor([]string{entry})
-	if len(config.MatchCommands) == 0 && len(entry) < minArgvBytes {
-		return fmt.Errorf("%q would be found in the arguments of almost every process; give at least %d characters", entry, minArgvBytes)
-	}
-	toml, err := config.Encode()
-	if err != nil {
-		return err
-	}
-	parsed, err := reclaim.Parse(reclaim.ConfigKey, toml)
-	if err == nil && parsed.Hash() != config.Hash() {
-		err = errors.New("it cannot be written to " + reclaim.ConfigKey)
-	}
-	return err
 }

@@ -1,0 +1,156 @@
+package reclaim
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+)
+
+// Characters that come with a pasted entry. invisible has tab, carriage return, no-break space,
+// zero-width space and byte order mark.
+const (
+	invisible = "\t\r\u00a0\u200b\ufeff"
+	blanks    = " " + invisible
+	quotes    = "'\"`‘’“”"
+)
+
+// commBytes is the length to which the kernel cuts a command name.
+const commBytes = 15
+
+// Bare returns an entry without the blanks and the pair of quotes around it. An entry of
+// match_commands matches both as it is written and in this form.
+func Bare(entry string) string { return strings.Trim(unquote(entry), blanks) }
+
+// unquote returns the text between the quotes around an entry, or the entry if there are none.
+func unquote(entry string) string {
+	s := strings.Trim(entry, blanks)
+	first, opening := utf8.DecodeRuneInString(s)
+	last, closing := utf8.DecodeLastRuneInString(s[opening:])
+	inner := s[opening : len(s)-closing]
+	if strings.ContainsRune(quotes, first) && strings.ContainsRune(quotes, last) && !strings.ContainsAny(inner, quotes) {
+		return inner
+	}
+	return entry
+}
+
+// minSubstringBytes excludes entries of one and two letters from the argument search: "go" would
+// match most command lines.
+const minSubstringBytes = 3
+
+// ConfigFor returns the configuration for spec.killIfCommands, without the entries that CheckEntry
+// refuses. An entry with '/' or a space inside can only match arguments. An entry under three bytes
+// is only compared with command names. Any other is used for both.
+func ConfigFor(killIfCommands []string) Config {
+	c := emptyConfig()
+	for _, entry := range killIfCommands {
+		if CheckEntry(entry) != nil {
+			continue
+		}
+		command, substring := splitEntry(entry)
+		if command != "" {
+			c.MatchCommands = append(c.MatchCommands, command)
+		}
+		if substring != "" {
+			c.MatchArgvSubstrings = append(c.MatchArgvSubstrings, substring)
+		}
+	}
+	return c
+}
+
+// Project returns the configuration for spec.killIfCommands.
+//
+// Deprecated: Use ConfigFor.
+func Project(killIfCommands []string) Config { return ConfigFor(killIfCommands) }
+
+// splitEntry returns what an entry of spec.killIfCommands adds to each list, or empty strings. The
+// substring keeps its spaces, because "java " is a way to exclude javac.
+func splitEntry(entry string) (command, substring string) {
+	command, substring = Bare(entry), strings.Trim(unquote(entry), invisible)
+	if strings.ContainsAny(command, "/ ") {
+		command = ""
+	}
+	if len(substring) < minSubstringBytes {
+		substring = ""
+	}
+	return command, substring
+}
+
+// CheckEntry returns why an entry of spec.killIfCommands cannot be used, or nil.
+func CheckEntry(entry string) error {
+	command, substring := splitEntry(entry)
+	fault := checkSubstring(Bare(entry))
+	switch {
+	case command != "":
+		fault = checkCommand(command)
+	case fault == "" && substring == "":
+		fault = fmt.Sprintf("would be found in the arguments of almost every process; give at least %d characters", minSubstringBytes)
+	}
+	if fault == "" {
+		return nil
+	}
+	return errors.New(about(entry, fault))
+}
+
+// about puts an entry in front of a text about it.
+func about(entry, text string) string { return fmt.Sprintf("%q: %s", cut(entry, maxShortEntry), text) }
+
+// checkCommand returns what is wrong with an entry of match_commands, or an empty string.
+func checkCommand(s string) string {
+	s = Bare(s)
+	if strings.Contains(s, "/") {
+		return "a command name has no '/'; give the last part of the path, or use " + keySubstrings
+	}
+	if s == "systemd" || s == "init" || IsMachinery(s) {
+		return "always runs on a node, so it can't show that the owner is back; remove it"
+	}
+	return checkSubstring(s)
+}
+
+// checkSubstring returns what is wrong with an entry of either list, or an empty string.
+func checkSubstring(s string) string {
+	switch {
+	case s == "":
+		return "an empty string would match every process; remove it"
+	case strings.ContainsAny(s, "\x00\n"):
+		return "an entry is one line without NUL"
+	}
+	return ""
+}
+
+// doubtCommand returns why a valid entry of match_commands is probably a mistake, or an empty string.
+func doubtCommand(s string) string {
+	switch bare := Bare(s); {
+	case strings.ContainsAny(bare, ",;"):
+		return "is one name, not a list; give each program an entry of its own"
+	case strings.Contains(bare, " -") || strings.Contains(bare, " ") && len(bare) > commBytes:
+		return "is compared with the name of a program, without arguments; for a command line, use " + keySubstrings
+	case bare != s:
+		return "also matches without the quotes and blanks around it; remove them"
+	}
+	return ""
+}
+
+// doubtSubstring is doubtCommand for match_argv_substrings.
+func doubtSubstring(s string) string {
+	switch {
+	case Bare(s) != s:
+		return "is searched for with the quotes and blanks around it; remove them unless the arguments have them"
+	case strings.Contains(s, ", ") || strings.Contains(s, "; "):
+		return "is one text, not a list; give each program an entry of its own"
+	}
+	return ""
+}
+
+// Doubt returns why a valid entry of spec.killIfCommands is probably a mistake, or an empty string.
+func Doubt(entry string) string {
+	command, substring := splitEntry(entry)
+	doubt := doubtCommand(command)
+	if command == "" {
+		doubt = doubtSubstring(substring)
+	}
+	if doubt == "" {
+		return ""
+	}
+	return about(entry, doubt)
+}
