@@ -20,7 +20,7 @@ var (
 )
 
 func stateWith(c config.Snapshot, more string) string {
-	return fmt.Sprintf(`{"state":"armed","mode":"proc-connector","configHash":%q,"version":"v1"%s}`, c.Config.Hash(), more)
+	return fmt.Sprintf(`{"state":"armed","mode":"proc-connector","rung":"proc-connector","configHash":%q,"version":"v1"%s}`, c.Config.Hash(), more)
 }
 
 func TestReclaimer_ReportsRunningProgramsOfANewEntry(t *testing.T) {

@@ -66,7 +66,11 @@ func Project(killIfCommands []string) Config { return ConfigFor(killIfCommands) 
 // splitEntry returns what an entry of spec.killIfCommands adds to each list, or empty strings. The
 // substring keeps its spaces, because "java " is a way to exclude javac.
 func splitEntry(entry string) (command, substring string) {
-	command, substring = Bare(entry), strings.Trim(unquote(entry), invisible)
+	command, substring = Bare(entry), strings.Trim(entry, invisible)
+	substitution := strings.HasPrefix(entry, "`") && strings.Contains(command, " ") // as in the arguments of a shell
+	if unquote(entry) == command && len(command) >= minSubstringBytes && !substitution {
+		substring = command
+	}
 	if strings.ContainsAny(command, "/ ") {
 		command = ""
 	}

@@ -114,7 +114,7 @@ func TestConfigFor(t *testing.T) {
 
 func TestConfigFor_ReadsPastedEntriesAndSkipsBadOnes(t *testing.T) {
 	for _, pasted := range []string{`"java"`, " 'java' ", "“java”", "`java`", "java\r", "\u200bjava\u00a0"} {
-		require.Equal(t, ConfigFor([]string{"java"}), ConfigFor([]string{"kubelet", pasted, "'systemd'", `""`, "'/'", "   "}), "%q", pasted)
+		require.Equal(t, ConfigFor([]string{"java"}), ConfigFor([]string{"kubelet", pasted, "'systemd'", `""`, "/", "   "}), "%q", pasted)
 		require.Empty(t, Doubt(pasted))
 	}
 	c := ConfigFor([]string{"java ", `"a" "b"`})

@@ -1,9 +1,11 @@
 package reclaim
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // maxStateBytes limits the length of AnnotationAgentState. The agent writes about 150 bytes, and at
@@ -25,6 +27,20 @@ func ShortEntries(entries []string) []string {
 	return short
 }
 
+// MarshalJSON also writes the mode under its deprecated key.
+func (s AgentState) MarshalJSON() ([]byte, error) {
+	type fields AgentState
+	s.Rung = cmp.Or(replacePrefix(s.Mode, "poll", "sweep"), s.Rung)
+	return json.Marshal(fields(s))
+}
+
+func replacePrefix(s, from, to string) string {
+	if rest, found := strings.CutPrefix(s, from); found {
+		return to + rest
+	}
+	return s
+}
+
 // ParseAgentState parses AnnotationAgentState. The node can write any text, so a value that the
 // agent cannot have written is an error, and strings are made printable. Unknown keys of a newer
 // agent are ignored.
@@ -36,9 +52,10 @@ func ParseAgentState(text string) (AgentState, error) {
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		return AgentState{}, errors.New("not JSON")
 	}
-	for _, field := range []*string{&s.State, &s.Mode, &s.ConfigHash, &s.Version, &s.RenewedAt} {
+	for _, field := range []*string{&s.State, &s.Mode, &s.Rung, &s.ConfigHash, &s.Version, &s.RenewedAt} {
 		*field = CleanReason(*field)
 	}
+	s.Mode = cmp.Or(s.Mode, replacePrefix(s.Rung, "sweep", "poll"))
 	s.AlreadyRunning = ShortEntries(s.AlreadyRunning)
 	switch s.State {
 	case StateInert, StateArmed, StateRequesting, StateRequested, StateStandby:

@@ -41,3 +41,11 @@ func TestBroadSubstrings(t *testing.T) {
 	require.Equal(t, []string{"java", "pycharm"},
 		reclaim.ConfigFor([]string{"java", "go", "pycharm", "intellij", "/bin/java", "a b", "idea.sh"}).BroadSubstrings())
 }
+
+func TestAgentState_HasTheModeUnderBothKeys(t *testing.T) {
+	state, err := reclaim.ParseAgentState(`{"state":"armed","rung":"sweep (no ACK)"}`)
+	require.NoError(t, err)
+	text, err := json.Marshal(reclaim.AgentState{State: state.State, Mode: state.Mode})
+	require.NoError(t, err)
+	require.JSONEq(t, `{"state":"armed","mode":"poll (no ACK)","rung":"sweep (no ACK)"}`, string(text))
+}

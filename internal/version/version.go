@@ -49,15 +49,22 @@ func (b *Build) fromRepository(settings []debug.BuildSetting) {
 
 // Command returns the version command that all programs have.
 func Command() *cobra.Command {
-	return &cobra.Command{
+	var short bool
+	command := &cobra.Command{
 		Use:   "version",
 		Short: "Print version, commit, date of the commit, and Go version",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := fmt.Fprint(cmd.OutOrStdout(), Get())
+			text := Get().String()
+			if short {
+				text = Get().Version + "\n"
+			}
+			_, err := fmt.Fprint(cmd.OutOrStdout(), text)
 			return err
 		},
 	}
+	command.Flags().BoolVar(&short, "short", false, "print only the version, in one line")
+	return command
 }
 
 // String returns one line per field.

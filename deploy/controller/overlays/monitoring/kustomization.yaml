@@ -1,0 +1,5 @@
+# Deprecated: use deploy/monitoring.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../../../monitoring
