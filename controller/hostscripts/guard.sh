@@ -1,6 +1,6 @@
 #!/bin/sh
 # Cleans a lent host that k0smotron does not clean, for example after a power cut or a change of its
-# address. It acts only on an answer of the API server, never on the lack of one.
+# address. An API server that does not answer is never a reason.
 # Usage: guard.sh watch|before-k0s [ROOT]. ROOT replaces / in tests.
 # shellcheck source-path=SCRIPTDIR disable=SC2031
 here=${0%/*} root=${2-} in_guard=true
@@ -28,7 +28,10 @@ pem() {
 get() {
   system curl -q --silent --max-time 8 --cacert "$(pem certificate-authority)" --cert "$(pem client-certificate)" \
     --key "$(pem client-key)" "$(setting server)$1"
-  [ $? != 127 ] || limit 20 "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" get --raw "$1" 2>&1
+  case $? in
+    60) echo "x509: the certificate of the server is not trusted" ;;
+    127) limit 20 "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" get --raw "$1" 2>&1 ;;
+  esac
   rm -f "$record"/*.$$
 }
 
@@ -37,7 +40,8 @@ node_name() {
   { printf '%s\n' "$words" | sed -n 's/.*--hostname-override=\([^\\ "]*\).*/\1/p' | grep . || recorded hostname; } | tr '[:upper:]' '[:lower:]'
 }
 
-# observe sets node to uninstalled, unknown, missing, present or replaced. It stores the first UID.
+# observe sets node to uninstalled, unknown, rejected, missing, present or replaced. It stores
+# the first UID.
 observe() {
   node=uninstalled
   read_unit && [ -e "$unit" ] && [ "$owner" = "$machine" ] || return 0
@@ -50,6 +54,7 @@ observe() {
   case $answer in
     '{"kind":"Node",'*'"uid":"'*'"'*) uid=${answer#*\"uid\":\"} uid=${uid%%\"*} ;;
     '{"kind":"Status",'*"nodes \\\"$name\\\" not found"* | *"(NotFound): nodes \"$name\" not found") node=missing && return ;;
+    *'"code":40'[13]* | *"(Unauthorized)"* | *"must be logged in"* | *"(Forbidden)"* | *x509:*) node=rejected && return ;;
     *) return ;;
   esac
   [ -s "$record/node" ] || { echo "$uid" >"$record/node" && limit 5 sync "$record/node"; }
@@ -79,6 +84,18 @@ follow_profile() {
   touch "$record/profile-read"
 }
 
+# owner_is_unheard reports whether a listed program runs while the agent cannot request the removal,
+# because it has failed or its credential is rejected.
+owner_is_unheard() {
+  agent=$root/usr/local/bin/5spot-reclaim-agent
+  [ -x "$agent" ] || return 1
+  if [ "$node" != rejected ]; then
+    ! system systemctl --quiet is-active 5spot-reclaim-agent && system systemctl --quiet is-enabled 5spot-reclaim-agent || return 1
+  fi
+  limit 20 "$agent" check >/dev/null 2>&1
+  [ $? = 3 ]
+}
+
 leave() {
   echo "Removing the cluster from this machine: $1"
   clean_up
@@ -87,7 +104,7 @@ leave() {
 
 # watch counts its own pauses instead of reading the clock, which jumps when the host wakes up.
 watch() {
-  last='' waited=0
+  last='' waited=0 unheard=0
   while [ -d "$record" ]; do
     [ ! -e "$record/leaving" ] || leave "its clean-up is not complete"
     observe
@@ -100,6 +117,8 @@ watch() {
       missing) [ $waited -lt $REGISTER_LIMIT ] || leave "its Node does not exist" ;;
       uninstalled) [ $waited -lt $INSTALL_LIMIT ] || leave "k0s is not installed" ;;
     esac
+    if owner_is_unheard; then unheard=$((unheard + pause)); else unheard=0; fi
+    [ $unheard -le $GONE_DELAY ] || leave "a listed program runs, and the agent cannot report it"
     [ "$node" = uninstalled ] || follow_profile
     system sleep $pause || exit
     waited=$((waited + pause))

@@ -59,6 +59,26 @@ func TestGuard_CleansOnlyIfNodeIsGone(t *testing.T) {
 	})
 }
 
+func TestGuard_CleansIfAgentCannotReportProgram(t *testing.T) {
+	const matches, failed = "exit 3", `[ "$2" != is-active ]`
+	for name, test := range map[string]struct {
+		answer, agent, systemctl string
+		lent                     bool
+	}{
+		"rejected credential": {forbidden, matches, "", false},
+		"failed agent":        {present, matches, failed, false},
+		"outage":              {"", matches, "", true},
+		"no program":          {forbidden, "", failed, true},
+	} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.lend(t, Join{})
+		h.program(t, "5spot-reclaim-agent", test.agent)
+		h.program(t, "systemctl", test.systemctl)
+		h.guard(t, "watch", present, test.answer, test.answer, test.answer)
+		h.requireLent(t, test.lent, name)
+	}
+}
+
 func TestGuard_KeepsTokenUntilItIsUsed(t *testing.T) {
 	h := newWorkstation(t, os.Getenv("PATH"))
 	h.lend(t, Join{})
