@@ -1,0 +1,140 @@
+package jointoken
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/setup"
+)
+
+const (
+	// workers is more than one, so that a slow child cluster does not delay the others.
+	workers = 16
+	// retryInterval is the requeue interval while a token is valid.
+	retryInterval = 10 * time.Second
+	// olderNodeDelay is how long a token stays valid if the Node is older than the Machine. Cluster API
+	// maps such a Node before the host has used the token.
+	olderNodeDelay = 5 * time.Minute
+	// lifetime is the time after which a token of k0smotron expires.
+	lifetime = 24 * time.Hour
+)
+
+// Reconciler deletes the Secret of a join token in the child cluster when the Node has registered or
+// the Machine is deleted. It writes nothing to the management cluster.
+type Reconciler struct {
+	// Client reads from the manager's cache, whose Secrets have passed StripSecret.
+	Client   client.Reader
+	Children *childcluster.Cache
+	Version  capi.Version
+	Now      func() time.Time
+
+	// tokens has a []*token for the name of each Machine, because its bootstrap data is deleted with it.
+	tokens sync.Map
+}
+
+type token struct {
+	id              string
+	cluster         childcluster.ClusterKey
+	expires, mapped time.Time
+	revoked, logged bool
+}
+
+// Controller describes the controller. A Machine, its ScheduledMachine and its bootstrap data have
+// the same name.
+func (r *Reconciler) Controller() setup.Controller {
+	return setup.Controller{
+		Name:       "jointoken",
+		Reconciler: r,
+		Watches: []setup.Watch{
+			{Object: capi.EmptyMachine(r.Version), Handler: &handler.EnqueueRequestForObject{}},
+			{Object: &corev1.Secret{}, Handler: &handler.EnqueueRequestForObject{}},
+		},
+		Options: controller.Options{MaxConcurrentReconciles: workers},
+	}
+}
+
+// Reconcile revokes the tokens of a Machine and of its predecessors.
+func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (result ctrl.Result, err error) {
+	machine, current, err := r.read(ctx, request.NamespacedName)
+	if err != nil {
+		return result, err
+	}
+	stored, _ := r.tokens.LoadAndDelete(request)
+	tokens, _ := stored.([]*token)
+	if current.id != "" && !slices.ContainsFunc(tokens, func(t *token) bool { return t.id == current.id }) {
+		tokens = append(tokens, &current)
+	}
+	for _, t := range tokens {
+		if !t.revoked && (t.id != current.id || r.used(ctx, machine, t)) {
+			t.revoked = r.Now().After(t.expires) || r.revoke(ctx, t)
+		}
+		if !t.revoked {
+			result.RequeueAfter = retryInterval
+		}
+	}
+	if tokens = slices.DeleteFunc(tokens, func(t *token) bool { return t.revoked && t.id != current.id }); len(tokens) > 0 {
+		r.tokens.Store(request, tokens)
+	}
+	return result, nil
+}
+
+// read returns a Machine and its token. The token has no ID unless a ScheduledMachine has created the
+// Machine and k0smotron its bootstrap data.
+func (r *Reconciler) read(ctx context.Context, name types.NamespacedName) (*unstructured.Unstructured, token, error) {
+	machine, err := capi.GetMachine(ctx, r.Client, r.Version, name)
+	if err != nil || machine == nil || capi.BootstrapKind(machine).Kind != "K0sWorkerConfig" {
+		return nil, token{}, err
+	}
+	sm, data := &v1alpha1.ScheduledMachine{}, &corev1.Secret{}
+	if err := errors.Join(r.Client.Get(ctx, name, sm), r.Client.Get(ctx, name, data)); err != nil || !capi.OwnedBy(machine, sm) {
+		return nil, token{}, client.IgnoreNotFound(err)
+	}
+	return machine, token{id: data.Annotations[idAnnotation], cluster: childcluster.Key(sm), expires: r.Now().Add(lifetime)}, nil
+}
+
+// used reports whether the host no longer needs the token. A Node alone is not enough: k0smotron
+// repeats the whole join if a later command fails. It has finished when the Machine has a nodeRef.
+func (r *Reconciler) used(ctx context.Context, machine *unstructured.Unstructured, t *token) bool {
+	name, mapped := capi.NodeRef(machine)
+	if deleted := machine.GetDeletionTimestamp() != nil; deleted || !mapped {
+		return deleted
+	}
+	if t.mapped.IsZero() {
+		t.mapped = r.Now()
+	}
+	node := &corev1.Node{}
+	connection, err := r.Children.Get(t.cluster)
+	registered := err == nil && connection.Reader.Get(ctx, client.ObjectKey{Name: name}, node) == nil &&
+		!node.CreationTimestamp.Time.Before(machine.GetCreationTimestamp().Time)
+	return registered || r.Now().Sub(t.mapped) >= olderNodeDelay
+}
+
+// revoke reports whether the Secret of the token is gone.
+func (r *Reconciler) revoke(ctx context.Context, t *token) bool {
+	connection, err := r.Children.Get(t.cluster)
+	if err != nil {
+		return false // the ScheduledMachine reports the connection
+	}
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "bootstrap-token-" + t.id}}
+	err = connection.Do(ctx, func(ctx context.Context) error { return client.IgnoreNotFound(connection.Client.Delete(ctx, secret)) })
+	if err != nil && !t.logged {
+		t.logged = true
+		ctrl.LoggerFrom(ctx).Error(err, "Revoking a join token failed", "cluster", t.cluster.String(), "secret", secret.Name)
+	}
+	return err == nil
+}

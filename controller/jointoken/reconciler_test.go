@@ -1,0 +1,85 @@
+package jointoken
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
+)
+
+// cached returns the bootstrap data with a token, as the informer cache has it.
+func cached(t *testing.T, token string) *corev1.Secret {
+	t.Helper()
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, err := w.Write([]byte("apiVersion: v1\nkind: Config\nusers:\n- name: kubelet-bootstrap\n  user:\n    token: " + token))
+	require.NoError(t, errors.Join(err, w.Close()))
+	data := "#cloud-config\nwrite_files:\n  - path: /etc/k0s.token\n    content: " + base64.StdEncoding.EncodeToString(packed.Bytes()) + "\n"
+	var secret any = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1"}, Data: map[string][]byte{"value": []byte(data)}}
+	for range 2 {
+		secret, err = StripSecret(secret)
+		require.NoError(t, err)
+	}
+	return secret.(*corev1.Secret)
+}
+
+func TestStripSecret_KeepsOnlyTheID(t *testing.T) {
+	for token, id := range map[string]string{"abc123.0123456789abcdef": "abc123", "../abc.0": "", "a": "", "[": ""} {
+		secret := cached(t, token)
+		require.Equal(t, id, secret.Annotations[idAnnotation])
+		require.Empty(t, secret.Data)
+	}
+}
+
+func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
+	for name, test := range map[string]struct {
+		nodeAge, wait            time.Duration
+		mapped, deleted, revoked bool
+	}{
+		"joining":                {wait: time.Hour},
+		"registered":             {mapped: true, revoked: true},
+		"an older Node":          {mapped: true, nodeAge: time.Hour},
+		"an older Node, later":   {mapped: true, nodeAge: time.Hour, wait: olderNodeDelay, revoked: true},
+		"deleted without a join": {deleted: true, revoked: true},
+	} {
+		now := time.Date(2026, 4, 20, 19, 0, 0, 0, time.UTC)
+		sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
+		sm.Spec.BootstrapSpec.Kind = "K0sWorkerConfig"
+		machine := capi.Machine(sm, capi.V1Beta2)
+		machine.SetCreationTimestamp(metav1.NewTime(now))
+		if test.mapped {
+			machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": "ws-1"}}
+		}
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
+		child := fake.NewFakeClient(secret, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", CreationTimestamp: metav1.NewTime(now.Add(-test.nodeAge))}})
+		management, children := fakeapi.New(sm, machine, cached(t, "abc123.0123456789abcdef")), childcluster.NewFake()
+		r := &Reconciler{Client: management, Children: children.Cache, Version: capi.V1Beta2, Now: func() time.Time { return now }}
+		requeues := func() bool {
+			result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(sm)})
+			require.NoError(t, err)
+			return result.RequeueAfter > 0
+		}
+		require.True(t, requeues(), "%s: the child cluster is not connected", name)
+		if test.deleted {
+			require.NoError(t, management.Delete(t.Context(), machine))
+		}
+		now = now.Add(test.wait)
+		children.Connect(childcluster.Key(sm), childcluster.FakeReader(child), child)
+		require.Equal(t, !test.revoked, requeues(), name)
+		require.Equal(t, test.revoked, child.Get(t.Context(), client.ObjectKeyFromObject(secret), secret) != nil, name)
+	}
+}
