@@ -2,42 +2,9 @@
 package main
 
 import (
-	"context"
 	"os"
-	"os/signal"
-	"syscall"
 
-	"github.com/coreos/go-systemd/v22/journal"
-	"github.com/go-logr/logr"
-	"k8s.io/klog/v2"
-	"k8s.io/utils/clock"
-
-	"5spot.finos.org/node-reclaim/agent/cli"
-	"5spot.finos.org/node-reclaim/agent/installer"
-	"5spot.finos.org/node-reclaim/internal/version"
+	"5spot.finos.org/node-reclaim/agent/program"
 )
 
-func main() {
-	klog.SetLogger(logr.Discard()) // client-go also returns these errors, and logs them at every retry
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := cli.Run(ctx, cli.Env{
-		Version:   version.Get().Version,
-		Out:       os.Stdout,
-		Err:       os.Stderr,
-		Journal:   logsToJournal(),
-		Clock:     clock.RealClock{},
-		Getenv:    os.Getenv,
-		Proc:      "/proc",
-		MachineID: "/etc/machine-id",
-		Installed: installer.RecordPath,
-		Root:      "/",
-		Program:   "/proc/self/exe",
-	}, os.Args[1:])
-	stop()
-	os.Exit(code)
-}
-
-func logsToJournal() bool {
-	is, err := journal.StderrIsJournalStream()
-	return is && err == nil
-}
+func main() { os.Exit(program.Main()) }

@@ -3,18 +3,9 @@
 package main
 
 import (
-	"fmt"
 	"os"
-
-	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/controller/manager"
 )
 
-func main() {
-	command := manager.Command()
-	if err := command.ExecuteContext(ctrl.SetupSignalHandler()); err != nil {
-		fmt.Fprintln(os.Stderr, "5spot-controller:", err)
-		os.Exit(1)
-	}
-}
+func main() { os.Exit(manager.Main()) }
