@@ -54,13 +54,19 @@ image-agent image-controller: image-%:
 release: ## Build a signed release of this commit into bin/release (VERSION, REGISTRY, COSIGN_KEY)
 	@REGISTRY='$(REGISTRY)' hack/release.sh '$(VERSION)'
 
+.PHONY: release-manifests
+release-manifests: ## Write only the manifests, charts, samples and manual of a release into bin/manifests (VERSION, REGISTRY)
+	@REGISTRY='$(REGISTRY)' hack/release-manifests.sh '$(VERSION)' bin/manifests
+
 .PHONY: verify-release
 verify-release: ## Check signature, checksums and images of bin/release, and that a build of this commit is identical
 	@hack/verify-release.sh
 
+# After Ctrl-C, `go run` fails even if its program succeeds.
 .PHONY: demo
 demo: controlplane ## Lend a machine to a cluster, start `java` on it, and measure the removal
-	go run ./demo
+	go build -o bin/demo ./demo
+	@exec bin/demo
 
 .PHONY: controlplane
 controlplane: ## Build etcd, kube-apiserver, kubectl and the CAPI core manager into the user's cache

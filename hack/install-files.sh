@@ -21,6 +21,7 @@ mkdir "$work/install"
 {
   echo "resources:"
   for directory in "${directories[@]}"; do echo "  - $(realpath --relative-to="$work/install" "$directory")"; done
+  echo "labels: [{pairs: {app.kubernetes.io/version: '${version//+/_}'}}]" # for kubectl fivespot check
   echo "images: [{name: $program, newName: '${image%@*}', digest: '${image#*@}'}]"
 } >"$work/install/kustomization.yaml"
 manifest=$out/install-$role.yaml
@@ -40,6 +41,8 @@ mkdir "$chart/templates"
   kustomize "$chart" | sed --regexp-extended \
     -e '0,/^---$/s//{{- end }}\n---/' \
     -e "s/^( *)- '\{\{ flags \}\}'$/\1{{- range \$flag, \$value := .Values.flags }}\n\1- --{{ \$flag }}={{ \$value }}\n\1{{- end }}/" \
+    -e "s/imagePullSecrets: \[\]$/imagePullSecrets: '{{ optional }}'/" \
+    -e "s/^( *)(\w+): '\{\{ optional \}\}'$/\1{{- with .Values.\2 }}\n\1\2: {{ toJson . }}\n\1{{- end }}/" \
     -e "s/'(\{\{.*\}\})'$/\1/"
 } >"$chart/templates/$role.yaml"
 if [[ $role == management ]]; then # in a child cluster the namespace is part of the contract

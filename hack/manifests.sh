@@ -10,9 +10,9 @@ trap 'rm -rf "$schemas"' EXIT
 tool() { go tool -modfile=tools/dev/go.mod "$@"; }
 module() { (cd "$1" && go mod download "$2" && go list -m -f '{{.Dir}}' "$2"); }
 conform() {
-  # The schemas of the Prometheus operator are not available here. hack/monitoring.sh checks the
-  # rules.
-  tool kubeconform -strict -summary -skip ServiceMonitor,PrometheusRule -schema-location "$schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json" "$@"
+  # The schemas of the Prometheus operator and of k0smotron are not available here.
+  # hack/monitoring.sh checks the rules.
+  tool kubeconform -strict -summary -skip ServiceMonitor,PrometheusRule,K0smotronControlPlane,RemoteCluster -schema-location "$schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json" "$@"
 }
 
 kubernetes=$(module tools/controlplane k8s.io/kubernetes)

@@ -41,7 +41,8 @@ archive() {
   local name=5spot-reclaim-agent-$version-linux-$1
   mkdir "$work/$name"
   install -m 755 "bin/linux-$1/5spot-reclaim-agent" tools/reclaim-on-match.sh "$work/$name"
-  install -m 644 systemd/5spot-reclaim-agent.service deploy/node-agent/reclaim.toml LICENSE NOTICE README.md "$work/$name"
+  install -m 644 systemd/5spot-reclaim-agent.service deploy/node-agent/reclaim.toml LICENSE NOTICE "$work/$name"
+  install -m 644 docs/tarball.md "$work/$name/README.md"
   hack/pack.sh "$work/$name" "$out/$name.tar.gz"
 }
 
@@ -53,9 +54,6 @@ plugin() {
   binaries+=("bin/$1-$2/kubectl-fivespot")
   sbom "bin/$1-$2/kubectl-fivespot" "$name"
 }
-
-# image PROGRAM prints the name of an image, with registry and digest.
-image() { echo "$registry/$1@$(jq -r '.manifests[0].digest' "bin/image/$1/index.json")"; }
 
 # sbom BINARY NAME creates a CycloneDX SBOM, without the fields that differ between builds.
 sbom() {
@@ -119,9 +117,7 @@ plugin linux arm64
 plugin darwin arm64
 plugin windows amd64 .exe
 vex "${binaries[@]}"
-hack/install-files.sh management "$version" "$(image 5spot-controller)" "$out"
-hack/install-files.sh child "$version" "$(image 5spot-reclaim-agent)" "$out"
-cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/samples/scheduledmachine.yaml "$out"
+REGISTRY=$registry hack/release-manifests.sh "$version" "$out"
 (cd "$out" && sha256sum -- * >"$work/SHA256SUMS")
 mv "$work/SHA256SUMS" "$out"
 [[ -n ${UNSIGNED:-} ]] || sign

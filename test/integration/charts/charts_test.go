@@ -71,6 +71,11 @@ func TestChart_RendersInstallManifests(t *testing.T) {
 			}
 			require.Equal(t, want, got)
 
+			placed, err := helm(t, "template", "5spot", files.chart, "--set=imagePullSecrets[0].name=registry,nodeSelector.site=zurich",
+				"--set=tolerations[0].operator=Exists,tolerations[0].effect=NoSchedule")
+			require.NoError(t, err, placed)
+			require.Regexp(t, `(?s)imagePullSecrets: \S+"registry".*nodeSelector: \S+"zurich".*tolerations: \S+"NoSchedule"`, placed)
+
 			// Helm creates the namespace of the release, and fails if the chart contains it as well.
 			delete(want, "Namespace 5spot-system")
 			require.ElementsMatch(t, names(want), names(template(t, files.chart, "--namespace=5spot-system")))

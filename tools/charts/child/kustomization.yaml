@@ -9,3 +9,6 @@ patches:
     patch: |
       - {op: replace, path: /spec/template/spec/containers/0/image, value: "{{ .Values.image.repository }}@{{ .Values.image.digest }}"}
       - {op: replace, path: /spec/template/spec/containers/0/resources, value: "{{ toJson .Values.resources }}"}
+      - {op: add, path: /spec/template/spec/imagePullSecrets, value: []} # kustomize requires a list
+      - {op: add, path: /spec/template/spec/nodeSelector, value: "{{ optional }}"}
+      - {op: add, path: /spec/template/spec/tolerations, value: "{{ optional }}"}

@@ -10,3 +10,16 @@ resources:
     memory: 32Mi
   limits:
     memory: 128Mi
+
+# Secrets in the namespace of the pods, for example [{name: registry}].
+imagePullSecrets: []
+
+# Your labels are added to these. A machine with killIfCommands that the installer does not run on
+# gets no pods.
+nodeSelector:
+  kubernetes.io/os: linux
+  5spot.finos.org/reclaim-agent: enabled
+
+# The default tolerates every taint. Another list has to include 5spot.finos.org/agent-not-armed.
+tolerations:
+  - operator: Exists

@@ -10,6 +10,9 @@ patches:
       - {op: replace, path: /spec/replicas, value: "{{ .Values.replicas }}"}
       - {op: replace, path: /spec/template/spec/containers/0/image, value: "{{ .Values.image.repository }}@{{ .Values.image.digest }}"}
       - {op: replace, path: /spec/template/spec/containers/0/resources, value: "{{ toJson .Values.resources }}"}
+      - {op: add, path: /spec/template/spec/imagePullSecrets, value: []} # kustomize requires a list
+      - {op: add, path: /spec/template/spec/nodeSelector, value: "{{ optional }}"}
+      - {op: add, path: /spec/template/spec/tolerations, value: "{{ optional }}"}
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: "{{ flags }}"}
   # Otherwise `helm uninstall` deletes every ScheduledMachine with the CRD.
   - target: {kind: CustomResourceDefinition}

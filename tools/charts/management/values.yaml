@@ -20,3 +20,10 @@ resources:
     memory: 128Mi
   limits:
     memory: 512Mi
+
+# Secrets in the namespace of the pods, for example [{name: registry}].
+imagePullSecrets: []
+
+# Where the controller runs.
+nodeSelector: {}
+tolerations: []

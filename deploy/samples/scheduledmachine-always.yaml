@@ -1,0 +1,26 @@
+# A workstation that joins right away: it is lent at every hour at which IntelliJ IDEA does not run.
+apiVersion: 5spot.finos.org/v1beta1
+kind: ScheduledMachine
+metadata:
+  name: spare-1
+  namespace: team-a
+spec:
+  clusterName: team-a-child
+  schedule:
+    daysOfWeek: [mon-sun]
+    hoursOfDay: ["0-23"]
+  killIfCommands: [idea]
+  returnAfter: 10m
+  bootstrapSpec:
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+    kind: K0sWorkerConfig
+    spec:
+      version: v1.37.2+k0s.0
+  infrastructureSpec:
+    apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+    kind: RemoteMachine
+    spec:
+      address: 192.0.2.31
+      user: root
+      sshKeyRef:
+        name: spare-1-ssh

@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# release-manifests.sh VERSION DIRECTORY writes the files of a release that need no compiler:
+# manifests, charts, samples and the manual. The digests are those of the images in bin/image.
+#
+#   REGISTRY   registry of the images
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+version=$1 out=$2
+if [[ ! $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]]; then
+  echo "release: VERSION is a semantic version, for example v0.1.0" >&2
+  exit 1
+fi
+hack/need.sh jq
+SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
+export SOURCE_DATE_EPOCH
+mkdir -p "$out"
+
+# install_files ROLE PROGRAM creates the manifest and the chart of a cluster.
+install_files() {
+  local digest
+  if [[ -f bin/image/$2/index.json ]]; then
+    digest=$(jq -r '.manifests[0].digest' "bin/image/$2/index.json")
+  else
+    echo "release: the pods of install-$1.yaml cannot start, because $2 has no image; run make image first" >&2
+    digest=$(printf 'sha256:%064d' 0)
+  fi
+  hack/install-files.sh "$1" "$version" "${REGISTRY:-localhost}/$2@$digest" "$out"
+}
+
+install_files management 5spot-controller
+install_files child 5spot-reclaim-agent
+for option in monitoring schedules; do
+  go tool -modfile=tools/dev/go.mod kustomize build "deploy/$option" >"$out/install-$option.yaml"
+done
+cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/monitoring/dashboard.json deploy/samples/* docs/tutorial.md "$out"
+git archive --format=tar HEAD 'docs/*.md' 'docs/*.svg' ':(glob)*.md' | gzip --no-name >"$out/5spot-docs-$version.tar.gz"
