@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
 
-// The linker sets these in `make build`; see the Makefile. With `go build` alone, commit and date
+// The linker sets these in `make build`; see the Makefile. With `go build` or `go install`, they
 // come from the build info that Go records.
 var (
 	version = "dev"
@@ -31,13 +32,16 @@ type Build struct {
 func Get() Build {
 	b := Build{Version: version, Commit: commit, Date: date, Go: runtime.Version()}
 	if info, ok := debug.ReadBuildInfo(); ok && b.Commit == "" {
-		b.fromRepository(info.Settings)
+		b.fromBuildInfo(info)
 	}
 	return b
 }
 
-func (b *Build) fromRepository(settings []debug.BuildSetting) {
-	for _, setting := range settings {
+func (b *Build) fromBuildInfo(info *debug.BuildInfo) {
+	if b.Version == "dev" && strings.HasPrefix(info.Main.Version, "v") { // otherwise "(devel)"
+		b.Version = info.Main.Version
+	}
+	for _, setting := range info.Settings {
 		switch setting.Key {
 		case "vcs.revision":
 			b.Commit = setting.Value

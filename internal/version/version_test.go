@@ -16,10 +16,10 @@ func TestGet_PrefersLinkerValues(t *testing.T) {
 
 func TestBuild_ReadsCommitFromBuildInfo(t *testing.T) {
 	b := Build{Version: "dev", Go: "go1.27.3"}
-	b.fromRepository([]debug.BuildSetting{
+	b.fromBuildInfo(&debug.BuildInfo{Main: debug.Module{Version: "v0.2.0"}, Settings: []debug.BuildSetting{
 		{Key: "vcs", Value: "git"}, {Key: "vcs.revision", Value: "23d80ac"}, {Key: "vcs.time", Value: "2026-12-17T11:40:00Z"},
-	})
-	require.Equal(t, "version: dev\ncommit:  23d80ac\ndate:    2026-12-17T11:40:00Z\ngo:      go1.27.3\n", b.String())
+	}})
+	require.Equal(t, "version: v0.2.0\ncommit:  23d80ac\ndate:    2026-12-17T11:40:00Z\ngo:      go1.27.3\n", b.String())
 }
 
 func TestBuild_PrintsUnknownForMissingValues(t *testing.T) {
