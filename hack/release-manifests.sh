@@ -30,8 +30,6 @@ install_files() {
 
 install_files management 5spot-controller
 install_files child 5spot-reclaim-agent
-for option in monitoring schedules; do
-  go tool -modfile=tools/dev/go.mod kustomize build "deploy/$option" >"$out/install-$option.yaml"
-done
+go tool -modfile=tools/dev/go.mod kustomize build deploy/monitoring >"$out/install-monitoring.yaml"
 cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/monitoring/dashboard.json deploy/samples/* docs/tutorial.md "$out"
 git archive --format=tar HEAD 'docs/*.md' 'docs/*.svg' ':(glob)*.md' | gzip --no-name >"$out/5spot-docs-$version.tar.gz"
