@@ -28,6 +28,8 @@ type Cache struct {
 	handlers []NodeHandler
 	placed   []PlacedHandler
 	changed  []ConnectionHandler
+	// recheck enqueues a cluster for the Reconciler. It is nil before that has started.
+	recheck func(ClusterKey)
 }
 
 // ConnectionHandler is called when the result of Cache.Get changes for a cluster.
@@ -123,6 +125,10 @@ func (c *Cache) reconnect(ctx context.Context, key ClusterKey) (changed bool, er
 	} else {
 		current, err = c.connect(ctx, key, kubeconfig)
 	}
+	if errors.Is(err, errRestored) {
+		c.log.Info("Connecting again", "cluster", key.String(), "reason", err.Error())
+		current, err = c.connect(ctx, key, kubeconfig)
+	}
 	if err != nil {
 		return c.set(key, entry{err: Explain(err)}), nil
 	}
@@ -194,5 +200,13 @@ func (c *Cache) notify(key ClusterKey, old, node *corev1.Node) {
 	c.mu.RUnlock()
 	for _, h := range handlers {
 		h(key, old, node)
+	}
+}
+
+func (c *Cache) requestCheck(key ClusterKey) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if c.recheck != nil {
+		c.recheck(key)
 	}
 }

@@ -45,11 +45,14 @@ type Connection struct {
 	// restMapper. Use it within Urgent or Do.
 	Client client.Client
 
-	slots, evictions *semaphore.Weighted
+	slots, evictions, marks *semaphore.Weighted
 	// kubeconfig is a hash of the kubeconfig of the connection.
 	kubeconfig [sha256.Size]byte
 	// misses is the number of consecutive checks without an answer. Only the reconciler uses it.
 	misses int
+	// history detects a restore. recheck requests a check of the connection.
+	history history
+	recheck func()
 	// objects is the number of Nodes and ConfigMaps in memory.
 	objects atomic.Int64
 	// running ends with the connection, and with it all calls.
@@ -64,7 +67,7 @@ func newConnection(reader client.Reader, direct client.Client) *Connection {
 	running, cancel := context.WithCancel(context.Background())
 	return &Connection{
 		Reader: reader, Client: direct, running: running, cancel: cancel,
-		slots: semaphore.NewWeighted(parallelWrites), evictions: semaphore.NewWeighted(parallelEvictions),
+		slots: semaphore.NewWeighted(parallelWrites), evictions: semaphore.NewWeighted(parallelEvictions), marks: semaphore.NewWeighted(parallelWrites),
 	}
 }
 
@@ -90,6 +93,7 @@ func (c *Cache) connect(ctx context.Context, key ClusterKey, kubeconfig []byte) 
 	}
 	connection := newConnection(nil, nil)
 	connection.kubeconfig = sha256.Sum256(kubeconfig)
+	connection.recheck = func() { c.requestCheck(key) }
 	informers, err := connection.open(ctx, config)
 	if err == nil {
 		err = connection.start(ctx, c.log.WithValues("cluster", key.String()), key, informers, c)
@@ -114,11 +118,11 @@ func (c *Connection) open(ctx context.Context, config *rest.Config) (cache.Cache
 	if err != nil {
 		return nil, fmt.Errorf("creating a client: %w", err)
 	}
-	if err := probe(ctx, c.Client); err != nil {
+	if err := c.probe(ctx); err != nil {
 		return nil, err // an informer would retry instead of returning the error
 	}
 	informers, err := cache.New(config, cache.Options{
-		HTTPClient: httpClient, Scheme: scheme.Scheme, Mapper: restMapper(), ByObject: cachedObjects(), NewInformer: newInformer,
+		HTTPClient: httpClient, Scheme: scheme.Scheme, Mapper: restMapper(), ByObject: cachedObjects(), NewInformer: c.newInformer,
 		ReaderFailOnMissingInformer: true, // a List of another kind would keep all of it in memory
 	})
 	if err != nil {
@@ -203,33 +207,6 @@ func (c *Connection) close() {
 	}
 }
 
-// check returns an error if a connection cannot be used any more. A single check without an answer
-// is tolerated, because a busy child cluster would otherwise also have to list its Nodes again.
-func (c *Connection) check(ctx context.Context) error {
-	if c.objects.Load() > 2*maxObjects {
-		return fmt.Errorf("more than %d Nodes and ConfigMaps: %w", 2*maxObjects, ErrTooLarge)
-	}
-	err := probe(ctx, c.Client)
-	if err == nil || !errors.Is(Explain(err), ErrNotAnswering) {
-		c.misses = 0
-		return err
-	}
-	if c.misses++; c.misses > 1 {
-		return err
-	}
-	return nil
-}
-
-// probe lists one Node, because everything else depends on that permission.
-func probe(ctx context.Context, c client.Reader) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	if err := c.List(ctx, &corev1.NodeList{}, client.Limit(1)); err != nil {
-		return fmt.Errorf("listing Nodes: %w", err)
-	}
-	return nil
-}
-
 // Urgent runs one short call of an emergency. It does not wait for a slot, so pod deletes and
 // evictions cannot delay it.
 func (c *Connection) Urgent(ctx context.Context, call func(context.Context) error) error {
@@ -248,6 +225,11 @@ func (c *Connection) Do(ctx context.Context, call func(context.Context) error) e
 // Evict is Do for evictions, of which at most parallelEvictions run at once.
 func (c *Connection) Evict(ctx context.Context, call func(context.Context) error) error {
 	return c.limited(ctx, c.evictions, call)
+}
+
+// Mark is Do for the conditions of pods. It has its own slots, so that it cannot delay their deletes.
+func (c *Connection) Mark(ctx context.Context, call func(context.Context) error) error {
+	return c.limited(ctx, c.marks, call)
 }
 
 func (c *Connection) limited(ctx context.Context, slots *semaphore.Weighted, call func(context.Context) error) error {

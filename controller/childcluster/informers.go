@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/selection"
+	apiwatch "k8s.io/apimachinery/pkg/watch"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -39,10 +40,20 @@ func projected() labels.Selector {
 
 // newInformer lists Nodes in pages. API servers before Kubernetes 1.34 do not stream the first
 // list, and a Node can have 250 KB of annotations.
-func newInformer(source toolscache.ListerWatcher, object runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
+//
+// A watch that resumes triggers a check of the connection, because the cluster may have been
+// restored meanwhile.
+func (c *Connection) newInformer(source toolscache.ListerWatcher, object runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
 	if _, ok := object.(*corev1.Node); ok {
 		inner := toolscache.ToListerWatcherWithContext(source)
-		source = &toolscache.ListWatch{ListWithContextFunc: inPages(inner.ListWithContext), WatchFuncWithContext: inner.WatchWithContext}
+		resume := func(ctx context.Context, options metav1.ListOptions) (apiwatch.Interface, error) {
+			if options.ResourceVersion != "" {
+				c.history.observe(options.ResourceVersion)
+				c.recheck()
+			}
+			return inner.WatchWithContext(ctx, options)
+		}
+		source = &toolscache.ListWatch{ListWithContextFunc: inPages(inner.ListWithContext), WatchFuncWithContext: resume}
 	}
 	return toolscache.NewSharedIndexInformer(source, object, resync, indexers)
 }

@@ -25,7 +25,7 @@ func PodsOnNode(ctx context.Context, connection *Connection, node string, and ..
 	}
 	var leaving []metav1.PartialObjectMetadata
 	for _, pod := range list.Items {
-		if !isMirror(&pod) && !isDaemon(&pod) {
+		if !EndsWithNode(&pod) {
 			leaving = append(leaving, pod)
 		}
 	}
@@ -37,6 +37,9 @@ func PodsOnNode(ctx context.Context, connection *Connection, node string, and ..
 func PodDead(pod *metav1.PartialObjectMetadata) bool {
 	return pod.DeletionTimestamp != nil && pod.DeletionGracePeriodSeconds != nil && *pod.DeletionGracePeriodSeconds == 0
 }
+
+// EndsWithNode reports whether a pod is a mirror pod or belongs to a DaemonSet.
+func EndsWithNode(pod *metav1.PartialObjectMetadata) bool { return isMirror(pod) || isDaemon(pod) }
 
 // isMirror reports whether the pod represents a static pod of the kubelet.
 func isMirror(pod *metav1.PartialObjectMetadata) bool {

@@ -8,12 +8,14 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/setup"
@@ -29,6 +31,8 @@ const workers = 100
 const (
 	checkInterval = 10 * time.Second
 	retryInterval = 2 * time.Second
+	// recheckDelay is the time from the end of a watch until the check.
+	recheckDelay = 500 * time.Millisecond
 	// refusedInterval is the interval after errors that a user has to correct. A new kubeconfig
 	// triggers a reconcile at once.
 	refusedInterval = 30 * time.Second
@@ -59,8 +63,18 @@ func (r *Reconciler) Controller() setup.Controller {
 				Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}}},
 			{Object: &corev1.Secret{}, Handler: handler.EnqueueRequestsFromMapFunc(clusterOfSecret)},
 		},
+		Sources: []source.Source{source.Func(r.enqueueRechecks)},
 		Options: controller.Options{MaxConcurrentReconciles: workers, NeedLeaderElection: new(false)},
 	}
+}
+
+func (r *Reconciler) enqueueRechecks(_ context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+	r.Cache.mu.Lock()
+	defer r.Cache.mu.Unlock()
+	r.Cache.recheck = func(key ClusterKey) {
+		queue.AddAfter(reconcile.Request{NamespacedName: types.NamespacedName(key)}, recheckDelay)
+	}
+	return nil
 }
 
 func clusterOfMachine(_ context.Context, o client.Object) []reconcile.Request {

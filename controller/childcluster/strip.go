@@ -22,16 +22,17 @@ func nodeAnnotations() map[string]int {
 		reclaim.AnnotationRequestedAt: 64,
 		reclaim.AnnotationAgentState:  4096 + 1,
 		reclaim.LabelProjectedBy:      64,
+		v1alpha1.LentToAnnotation:     128,
 	}
 }
 
 // nodeLabels returns the same for labels.
 func nodeLabels() map[string]int {
-	return map[string]int{reclaim.LabelAgent: 64, machineNameLabel: 254}
+	return map[string]int{reclaim.LabelAgent: 64, MachineNameLabel: 254}
 }
 
-// machineNameLabel is k0smotron's label on the Nodes of its workers.
-const machineNameLabel = "k0smotron.io/machine-name"
+// MachineNameLabel is k0smotron's label on the Nodes of its workers.
+const MachineNameLabel = "k0smotron.io/machine-name"
 
 const (
 	// maxField is the length of any other string of a Node, more than an API server accepts.

@@ -16,7 +16,7 @@ func TestStripNode_KeepsWhatIsReadAndCutsWhatIsTooLong(t *testing.T) {
 	node := &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: "ws-1", UID: "uid",
-			Labels: map[string]string{reclaim.LabelAgent: "enabled", machineNameLabel: "ws-1", "team": "a"},
+			Labels: map[string]string{reclaim.LabelAgent: "enabled", MachineNameLabel: "ws-1", "team": "a"},
 			Annotations: map[string]string{
 				reclaim.AnnotationRequested: "true", reclaim.AnnotationReason: reason, reclaim.AnnotationRequestedAt: "2026-04-19T21:30:00.123456789Z",
 				reclaim.AnnotationAgentState: long, "x": long,
@@ -29,7 +29,7 @@ func TestStripNode_KeepsWhatIsReadAndCutsWhatIsTooLong(t *testing.T) {
 		},
 	}
 	got := strippedNode(node)
-	require.Equal(t, map[string]string{reclaim.LabelAgent: "enabled", machineNameLabel: "ws-1"}, got.Labels)
+	require.Equal(t, map[string]string{reclaim.LabelAgent: "enabled", MachineNameLabel: "ws-1"}, got.Labels)
 	require.Equal(t, node.Spec.ProviderID, got.Spec.ProviderID)
 	require.Equal(t, []corev1.UniqueVolumeName{"a"}, got.Status.VolumesInUse)
 	require.Equal(t, []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}, got.Status.Conditions)

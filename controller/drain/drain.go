@@ -2,6 +2,9 @@
 // PodDisruptionBudgets apply. It does not block: each pass requests the outstanding evictions and
 // returns the remaining pods.
 //
+// It also ends pods without a drain: DeletePods for emergencies, TakeOutOfService for hosts that
+// are silent.
+//
 // The caller decides when a Node is drained and for how long.
 package drain
 
@@ -14,7 +17,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -55,9 +57,7 @@ func Cordon(ctx context.Context, connection *childcluster.Connection, node *core
 func Pass(ctx context.Context, connection *childcluster.Connection, node *corev1.Node, rules []Rule, answer func(error)) (Left, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
-	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name,
-		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodSucceeded)),
-		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodFailed)))
+	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
 	if err != nil {
 		return nil, err
 	}
@@ -95,10 +95,16 @@ func evict(ctx context.Context, connection *childcluster.Connection, pod *metav1
 // NotReady with status Unknown, as after the workstation was switched off. Such a kubelet ends no
 // pod, so terminating pods are not waited for.
 func IsSilent(node *corev1.Node) bool {
+	_, silent := SilentSince(node)
+	return silent
+}
+
+// SilentSince returns when IsSilent became true.
+func SilentSince(node *corev1.Node) (since time.Time, silent bool) {
 	for _, condition := range node.Status.Conditions {
 		if condition.Type == corev1.NodeReady {
-			return condition.Status == corev1.ConditionUnknown
+			return condition.LastTransitionTime.Time, condition.Status == corev1.ConditionUnknown
 		}
 	}
-	return false
+	return time.Time{}, false
 }

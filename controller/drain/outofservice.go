@@ -18,19 +18,32 @@ import (
 // the key.
 const outOfServiceValue = "lent-host-off"
 
-// TakeOutOfService cordons a Node whose host is off, and applies the taint
-// node.kubernetes.io/out-of-service. Kubernetes then releases its pods and volumes at once, and no
-// pod starts at the next boot. A Node whose kubelet reports gets no taint, because a volume that is
-// still in use could be mounted on another Node.
-func TakeOutOfService(ctx context.Context, connection *childcluster.Connection, node *corev1.Node) error {
+// TakeOutOfService cordons a Node whose host is silent, and applies the taint
+// node.kubernetes.io/out-of-service. Kubernetes then releases its pods and detaches its volumes at
+// once, and no pod starts at the next boot.
+//
+// A silent host may still write to its volumes. So a Node that uses volumes gets the taint only if
+// its host is known to be off; otherwise only its pods without volumes are released. A Node whose
+// kubelet reports again is only cordoned.
+func TakeOutOfService(ctx context.Context, connection *childcluster.Connection, node *corev1.Node, knownOff bool) error {
 	taint := corev1.Taint{Key: corev1.TaintNodeOutOfService, Value: outOfServiceValue, Effect: corev1.TaintEffectNoExecute}
-	return patchService(ctx, connection, node, true, func(live *corev1.Node) []corev1.Taint {
+	keepsVolumes := false
+	err := patchService(ctx, connection, node, true, func(live *corev1.Node) []corev1.Taint {
 		taints := live.Spec.Taints
-		if !IsSilent(live) || slices.ContainsFunc(taints, func(t corev1.Taint) bool { return t.Key == taint.Key }) {
+		keepsVolumes = IsSilent(live) && UsesVolumes(live) && !knownOff
+		if !IsSilent(live) || keepsVolumes || slices.ContainsFunc(taints, func(t corev1.Taint) bool { return t.Key == taint.Key }) {
 			return taints
 		}
 		return append(taints, taint)
 	})
+	if err != nil || !keepsVolumes {
+		return err
+	}
+	_, without, err := podsByVolumes(ctx, connection, node)
+	if err != nil {
+		return err
+	}
+	return DeletePods(ctx, connection, without, NoGrace, HostSilent)
 }
 
 // ReturnToService removes that taint, and the cordon if unschedulable is false.
@@ -59,9 +72,13 @@ func patchService(
 		if err := connection.Client.Get(ctx, client.ObjectKeyFromObject(node), live); err != nil {
 			return err
 		}
+		desired := taints(live)
+		if live.UID == node.UID && live.Spec.Unschedulable == unschedulable && slices.Equal(desired, live.Spec.Taints) {
+			return nil
+		}
 		patch, err := json.Marshal(map[string]any{
 			"metadata": map[string]any{"uid": node.UID, "resourceVersion": live.ResourceVersion},
-			"spec":     map[string]any{"unschedulable": unschedulable, "taints": taints(live)},
+			"spec":     map[string]any{"unschedulable": unschedulable, "taints": desired},
 		})
 		if err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -16,38 +17,6 @@ import (
 // onChild reports whether there is a Node to remove and a connection to its cluster. If the cluster
 // is unreachable, deleteStrayNode removes the Node later.
 func (s *scope) onChild() bool { return s.child != nil && s.steps.NodeUID != "" }
-
-// nodeUID reads a Node's UID from the API server. It returns "" if there is no such Node or no
-// connection.
-func (s *scope) nodeUID(ctx context.Context, name string) (types.UID, error) {
-	if name == "" || s.child == nil {
-		return "", nil
-	}
-	node := &corev1.Node{}
-	err := s.child.Urgent(ctx, func(ctx context.Context) error {
-		return s.child.Client.Get(ctx, types.NamespacedName{Name: name}, node)
-	})
-	return node.UID, missingNode(err, name)
-}
-
-// findNode looks for the Node if the kill switch was recorded without a connection to the child
-// cluster. An error does not stop the removal: the next reconcile tries again.
-func (r *Reconciler) findNode(ctx context.Context, s *scope) {
-	if s.reclaim != nil || s.child == nil || s.steps.NodeUID != "" || s.steps.MachineDeletedAt != nil {
-		return
-	}
-	machine, err := r.ownMachine(ctx, s.sm)
-	if err != nil || machine == nil {
-		return
-	}
-	name, err := r.nodeName(ctx, s.sm, machine)
-	if err != nil {
-		return
-	}
-	if uid, err := s.nodeUID(ctx, name); err == nil {
-		s.steps.NodeName, s.steps.NodeUID = name, uid
-	}
-}
 
 // handleNewNode repeats the steps for a Node that the host has registered since the first one was
 // deleted. This happens if the owner reboots the host while the deletion of the Machine is blocked.
@@ -112,26 +81,13 @@ func (s *scope) setUnschedulable(ctx context.Context, value string) error {
 	})
 }
 
-// awaitsVolumes reports whether the deletes have to wait for volumes that the Node still uses.
-func (r *Reconciler) awaitsVolumes(ctx context.Context, s *scope) bool {
-	if s.steps.NodeDeletedAt != nil || !r.within(s.steps.ObservedAt, volumeTimeout) {
-		return false
-	}
-	node, err := s.node(ctx)
-	return err == nil && node != nil && len(node.Status.VolumesInUse) > 0
-}
-
-// node reads the Node that is being removed. It returns nil if that Node no longer exists.
-func (s *scope) node(ctx context.Context) (*corev1.Node, error) {
-	if !s.onChild() {
-		return nil, nil
-	}
+// node returns the Node that is being removed from the informer cache, or nil if it is not there.
+func (s *scope) node(ctx context.Context) *corev1.Node {
 	node := &corev1.Node{}
-	err := s.child.Reader.Get(ctx, types.NamespacedName{Name: s.steps.NodeName}, node)
-	if err != nil || node.UID != s.steps.NodeUID {
-		return nil, missingNode(err, s.steps.NodeName)
+	if !s.onChild() || s.child.Reader.Get(ctx, types.NamespacedName{Name: s.steps.NodeName}, node) != nil || node.UID != s.steps.NodeUID {
+		return nil
 	}
-	return node, nil
+	return node
 }
 
 func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
@@ -167,8 +123,7 @@ func (r *Reconciler) ownsNode(ctx context.Context, sm *v1alpha1.ScheduledMachine
 	}
 	claimed := false
 	for i := range machines {
-		name, mapped := capi.NodeRef(&machines[i])
-		if machines[i].GetName() != node && (!mapped || name != node) {
+		if !claims(&machines[i], node) {
 			continue
 		}
 		if machines[i].GetName() != sm.Name || !capi.OwnedBy(&machines[i], sm) {
@@ -177,4 +132,11 @@ func (r *Reconciler) ownsNode(ctx context.Context, sm *v1alpha1.ScheduledMachine
 		claimed = true
 	}
 	return claimed || node == sm.Name, nil
+}
+
+// claims reports whether a Machine has the name of a Node or is mapped to it. The mapping is ignored
+// for a Machine whose Node must have its name: it is wrong if two Machines have the same address.
+func claims(machine *unstructured.Unstructured, node string) bool {
+	mapped, _ := capi.NodeRef(machine)
+	return machine.GetName() == node || mapped == node && machine.GetAnnotations()[v1alpha1.SystemHostnameAnnotation] != "false"
 }

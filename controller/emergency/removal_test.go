@@ -141,16 +141,9 @@ func TestReconcile_KeepsMachineWithoutValidRequest(t *testing.T) {
 		"a request that is not true": {func(f *fixture) { f.node.Annotations[reclaim.AnnotationRequested] = "True" }, ""},
 		"no opt-in":                  {func(f *fixture) { f.sm.Spec.KillIfCommands = nil }, "ReclaimIgnored"},
 		"Machine of another owner":   {func(f *fixture) { f.machine.SetAnnotations(nil) }, ""},
-		"Node of another name": {func(f *fixture) {
-			require.NoError(f.t, unstructured.SetNestedField(f.machine.Object, "ws-2", "status", "nodeRef", "name"))
-		}, ""},
 		"Machine of another owner, already reported": {func(f *fixture) {
 			f.machine.SetAnnotations(nil)
 			f.report(v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonNameTaken)
-		}, "ReclaimNotOwned"},
-		"Node of another name, already reported": {func(f *fixture) {
-			require.NoError(f.t, unstructured.SetNestedField(f.machine.Object, "ws-2", "status", "nodeRef", "name"))
-			f.report(v1alpha1.ConditionNodeIdentityMismatch, metav1.ConditionTrue, v1alpha1.ReasonNodeNotOurs)
 		}, "ReclaimNotOwned"},
 		"moved to another management cluster": {func(f *fixture) {
 			f.sm.Annotations = map[string]string{capi.DeleteForMoveAnnotation: ""}
@@ -292,14 +285,21 @@ func TestReconcile_UnreachableChildDelaysMachineForPodKillWait(t *testing.T) {
 	f.removed()
 }
 
-func TestReconcile_WaitsForVolumesInUse(t *testing.T) {
-	f := newFixture(t, func(f *fixture) { f.node.Status.VolumesInUse = []corev1.UniqueVolumeName{"csi/disk-1"} })
-	began := f.now
+func TestReconcile_RequestDoesNotNeedNodeRef(t *testing.T) {
+	for _, nodeRef := range []string{"", "ws-2"} {
+		f := newFixture(t, func(f *fixture) {
+			require.NoError(t, unstructured.SetNestedField(f.machine.Object, nodeRef, "status", "nodeRef", "name"))
+		})
+		require.NoError(t, f.reconcileUntilStable(f.reconciler()))
+		require.Equal(t, "ws-1", f.removed().Status.Reclaim.NodeName)
+	}
+}
+
+// A restore has brought back both a hold and a later Machine.
+func TestReconcile_RemovesMachineOfHeldHost(t *testing.T) {
+	f := newFixture(t, func(f *fixture) { f.sm.Status.Reclaim = heldSince(f.now) })
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
-	record := f.removed().Status.Reclaim
-	require.GreaterOrEqual(t, record.NodeDeletedAt.Sub(began), volumeTimeout)
-	require.GreaterOrEqual(t, record.MachineDeletedAt.Sub(began), volumeTimeout)
-	require.Less(t, record.PodsDeletedAt.Sub(began), time.Second)
+	f.removed()
 }
 
 // Write access to a status must not be enough to remove the Node of another machine.
@@ -338,7 +338,10 @@ func TestDeleteStrayNode(t *testing.T) {
 			f.node.Name, f.node.Status.NodeInfo.MachineID = "desk-7", "id-8"
 			f.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: "desk-7", MachineID: "id-7"}
 		}, true, false},
-		"never joined": {func(f *fixture) { f.sm.Status = v1alpha1.ScheduledMachineStatus{} }, true, false},
+		"restored without a status": {func(f *fixture) { f.sm.Status = v1alpha1.ScheduledMachineStatus{} }, false, false},
+		"restored just now": {func(f *fixture) {
+			f.sm.Status, f.sm.CreationTimestamp = v1alpha1.ScheduledMachineStatus{}, metav1.NewTime(f.now)
+		}, true, true},
 		"paused Cluster": {func(f *fixture) {
 			require.NoError(f.t, unstructured.SetNestedField(f.cluster.Object, true, "spec", "paused"))
 		}, true, true},

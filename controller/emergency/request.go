@@ -1,6 +1,7 @@
 package emergency
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -31,7 +32,7 @@ type finding struct {
 // beginReclaim reports whether the Node has a request that must be handled, and prepares its
 // record.
 func (r *Reconciler) beginReclaim(ctx context.Context, s *scope) (bool, error) {
-	if s.child == nil || s.sm.Status.Reclaim.Holds() {
+	if s.child == nil {
 		return false, nil
 	}
 	found, asked, err := r.cachedRequest(ctx, s)
@@ -40,6 +41,8 @@ func (r *Reconciler) beginReclaim(ctx context.Context, s *scope) (bool, error) {
 		return false, err
 	case !asked:
 		return false, r.clearRefusal(ctx, s)
+	case s.sm.Status.Reclaim.Holds() && (found.unowned || found.machine.GetUID() == s.sm.Status.Reclaim.MachineUID):
+		return false, nil // any other Machine of a held machine is from a restore, and is removed
 	case found.unowned:
 		return false, r.refuse(ctx, s, found, unowned)
 	case len(s.sm.Spec.KillIfCommands) == 0:
@@ -86,28 +89,31 @@ func (r *Reconciler) confirm(ctx context.Context, s *scope, found finding) (bool
 	return true, nil
 }
 
-// cachedRequest reads the request from the cached Node of the ScheduledMachine.
+// cachedRequest reads the request from the cached Node of the ScheduledMachine. It does not depend
+// on Machine.status.nodeRef, which lags, and is never set if two Nodes have the same providerID.
 func (r *Reconciler) cachedRequest(ctx context.Context, s *scope) (found finding, asked bool, err error) {
 	found.machine, err = capi.GetMachine(ctx, r.Client, r.Version, client.ObjectKeyFromObject(s.sm))
 	if err != nil || found.machine == nil {
 		return found, false, err
 	}
-	name := ""
+	mapped := ""
 	if capi.OwnedBy(found.machine, s.sm) {
-		name, err = r.nodeName(ctx, s.sm, found.machine)
+		if mapped, err = r.nodeName(ctx, s.sm, found.machine); err != nil {
+			return found, false, err
+		}
 	}
-	if name == "" && ownershipFault(s.sm) != "" {
-		name, found.unowned = s.sm.Name, true
-	}
-	if err != nil || name == "" {
-		return found, false, err
-	}
+	name := cmp.Or(mapped, s.sm.Name)
 	found.node = &corev1.Node{}
 	if err := s.child.Reader.Get(ctx, types.NamespacedName{Name: name}, found.node); err != nil {
 		return found, false, missingNode(err, name)
 	}
 	found.request, asked = reclaim.RequestFrom(found.node.Annotations, r.Now())
-	return found, asked, nil
+	if !asked || mapped != "" {
+		return found, asked, nil
+	}
+	own, err := r.ownsNode(ctx, s.sm, name)
+	found.unowned = !own || capi.KeepsHostname(s.sm, found.machine) // another host may have that name
+	return found, !found.unowned || ownershipFault(s.sm) != "", err
 }
 
 // ownMachine returns the ScheduledMachine's Machine, or nil.

@@ -30,6 +30,12 @@ type scope struct {
 	// child is nil if the child cluster is unreachable or must not be changed; childErr is the cause.
 	child    *childcluster.Connection
 	childErr error
+	// known is the state that is kept between reconciles.
+	known *remembered
+	// cleared waits until the Node is cordoned and its pods are deleted. After it has returned,
+	// podsAlive is the number of pods whose containers may still run.
+	cleared   func() error
+	podsAlive int
 }
 
 // scope prepares the reconcile of one ScheduledMachine. If the cache does not have this package's
@@ -40,7 +46,7 @@ func (r *Reconciler) scope(ctx context.Context, cached *v1alpha1.ScheduledMachin
 	if known.newerThan(cached) {
 		cached = known.written
 	}
-	s := &scope{sm: cached.DeepCopy()}
+	s := &scope{sm: cached.DeepCopy(), known: known}
 	s.child, s.childErr = r.Children.Get(childcluster.Key(cached))
 	stored := s.sm.Status.RemovalUnderWay()
 	if stored == nil {
@@ -51,7 +57,7 @@ func (r *Reconciler) scope(ctx context.Context, cached *v1alpha1.ScheduledMachin
 		s.reclaim = s.sm.Status.Reclaim.DeepCopy()
 	}
 	if known.steps == nil || known.steps.MachineUID != stored.MachineUID {
-		known.steps, known.reported = stored.DeepCopy(), false
+		*known = remembered{written: known.written, steps: stored.DeepCopy()}
 		r.checkOwnership(ctx, s, known.steps)
 	}
 	s.steps = known.steps
@@ -103,6 +109,9 @@ type remembered struct {
 	steps *v1alpha1.Removal
 	// reported reports whether the events of this removal are stored.
 	reported bool
+	// hostUpAt is when the host was last found to be up; hostBackAt is the first such time after the
+	// removal has waited for it.
+	hostUpAt, hostBackAt metav1.MicroTime
 }
 
 func (m *memory) of(name types.NamespacedName) *remembered {

@@ -43,13 +43,13 @@ func (r *Reconciler) storeRecord(ctx context.Context, s *scope) error {
 		return err
 	}
 	s.recorded = true
-	known := r.memory.of(client.ObjectKeyFromObject(s.sm))
-	known.steps, known.reported = s.steps, false
+	*s.known = remembered{written: s.known.written, steps: s.steps}
 	return nil
 }
 
 // describe sets the phase and conditions of a removal in progress.
 func describe(status *v1alpha1.ScheduledMachineStatus, generation int64) {
+	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionReclaimWaiting)
 	status.Phase, status.Message = v1alpha1.PhaseEmergencyRemove, "The machine is being removed without drain, because spec.killSwitch is true"
 	if reclaim := status.Reclaim; reclaim.Holds() {
 		status.Message = "The machine is being removed without drain, because its owner needs it (" + reclaim.Reason + ")"
@@ -81,7 +81,7 @@ func (r *Reconciler) storeResult(ctx context.Context, s *scope) error {
 		err = nil // another replica has completed it
 	}
 	if err == nil {
-		*r.memory.of(client.ObjectKeyFromObject(s.sm)) = remembered{written: s.sm.DeepCopy()}
+		*s.known = remembered{written: s.sm.DeepCopy()}
 	}
 	return err
 }
@@ -150,14 +150,13 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scope, stored *v1alpha
 	if err := status.Patch(ctx, r.Client, s.sm, stored); err != nil {
 		return fmt.Errorf("storing the status of ScheduledMachine %s: %w", s.sm.Name, err)
 	}
-	r.memory.of(client.ObjectKeyFromObject(s.sm)).written = s.sm.DeepCopy()
+	s.known.written = s.sm.DeepCopy()
 	return nil
 }
 
 // report records the events of a removal once. machine is nil if it no longer exists.
 func (r *Reconciler) report(ctx context.Context, s *scope, machine *unstructured.Unstructured) error {
-	known := r.memory.of(client.ObjectKeyFromObject(s.sm))
-	if known.reported {
+	if s.known.reported {
 		return nil
 	}
 	first := true
@@ -178,7 +177,7 @@ func (r *Reconciler) report(ctx context.Context, s *scope, machine *unstructured
 	if first {
 		events.Phase(r.Events, s.sm, "")
 	}
-	known.reported = true
+	s.known.reported = true
 	return nil
 }
 

@@ -3,27 +3,36 @@ package emergency
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
 
 // strayInterval is the requeue interval for a returned Node that cannot be deleted yet, because the
 // Cluster is paused or another machine may have joined as this Node. Neither is watched.
 const strayInterval = 30 * time.Second
 
+// restoreDelay is the time in which a restore or a move may still bring the Machine of a Node.
+const restoreDelay = 5 * time.Minute
+
 // deleteStrayNode deletes a Node that has no Machine. Its host was off while the Machine was
-// deleted, kept its credential, and registered again at boot. Otherwise pods would run on the
-// owner's workstation outside the schedule and without an agent.
+// deleted, kept its credential, and registered again at boot; or the Machine is missing from a
+// restored backup. Otherwise pods would run on the owner's workstation
+// outside the schedule and without an agent.
 func (r *Reconciler) deleteStrayNode(ctx context.Context, s *scope) (ctrl.Result, error) {
-	if s.child == nil || !hadMachine(&s.sm.Status) {
+	if s.child == nil {
 		return ctrl.Result{}, nil
 	}
 	node, err := s.returnedNode(ctx)
@@ -33,21 +42,28 @@ func (r *Reconciler) deleteStrayNode(ctx context.Context, s *scope) (ctrl.Result
 	if own, err := r.ownMachine(ctx, s.sm); err != nil || own != nil {
 		return ctrl.Result{}, err
 	}
-	stray, err := r.isStray(ctx, s, node.Name)
-	if err != nil {
+	if stray, err := r.isStray(ctx, s, node); err != nil {
 		return ctrl.Result{}, err
-	}
-	if !stray {
+	} else if !stray {
 		return ctrl.Result{RequeueAfter: strayInterval}, nil
 	}
-	ctrl.LoggerFrom(ctx).Info("Deleting a Node that registered again without a Machine", "node", node.Name, "uid", node.UID)
-	pods, err := childcluster.PodsOnNode(ctx, s.child, node.Name)
-	if err != nil {
+	if err := freeNode(ctx, s.child, node); err != nil || drain.IsSilent(node) {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{}, parallel(
-		func() error { return deleteAll(ctx, s.child, pods, grace) },
-		func() error { return deleteNode(ctx, s.child, node.Name, node.UID) },
+	hostprobe.SetNotClean(s.sm, v1alpha1.ReasonKubeletRuns, "The host had a Node without a Machine, which was deleted", r.Now())
+	return ctrl.Result{}, r.updateCondition(ctx, s)
+}
+
+// freeNode deletes a Node without a Machine, and its pods. The host then cleans itself.
+func freeNode(ctx context.Context, child *childcluster.Connection, node *corev1.Node) error {
+	ctrl.LoggerFrom(ctx).Info("Deleting a Node without a Machine", "node", node.Name, "uid", node.UID)
+	pods, err := childcluster.PodsOnNode(ctx, child, node.Name)
+	if err != nil {
+		return err
+	}
+	return parallel(
+		func() error { return drain.DeletePods(ctx, child, pods, drain.ShortGrace, drain.NotLent) },
+		func() error { return deleteNode(ctx, child, node.Name, node.UID) },
 	)
 }
 
@@ -76,23 +92,41 @@ func hadMachine(status *v1alpha1.ScheduledMachineStatus) bool {
 	return status.LastScheduledTime != nil || status.Reclaim != nil || status.Termination != nil
 }
 
-// isStray reports whether no other Machine claims the Node, and the Cluster exists and is not
-// paused. The Machines are read from the API server, because a new one may not be in the cache yet.
-func (r *Reconciler) isStray(ctx context.Context, s *scope, node string) (bool, error) {
-	cluster, err := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
-	if err != nil || cluster == nil || capi.Paused(cluster) {
-		return false, err
+// isStray reports whether a Node has no Machine, and none can follow.
+func (r *Reconciler) isStray(ctx context.Context, s *scope, node *corev1.Node) (bool, error) {
+	if !hadMachine(&s.sm.Status) && r.Now().Sub(s.sm.CreationTimestamp.Time) < restoreDelay {
+		return false, nil
 	}
-	machines, err := capi.ListMachines(ctx, r.Live, r.Version, s.sm.Namespace)
+	return r.isAbandoned(ctx, childcluster.Key(s.sm), node)
+}
+
+// isAbandoned reports whether no Machine claims the Node, and the Cluster exists and is not paused.
+// The Machines are read from the API server, because a new one may not be in the cache yet.
+func (r *Reconciler) isAbandoned(ctx context.Context, key childcluster.ClusterKey, node *corev1.Node) (bool, error) {
+	cluster := capi.EmptyCluster(r.Version)
+	if err := r.Client.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: key.ClusterName()}, cluster); err != nil || capi.Paused(cluster) {
+		return false, client.IgnoreNotFound(err)
+	}
+	machines, err := capi.ListMachines(ctx, r.Live, r.Version, key.Namespace)
 	if err != nil {
-		return false, fmt.Errorf("checking which Machines claim Node %s: %w", node, err)
+		return false, fmt.Errorf("checking which Machines claim Node %s: %w", node.Name, err)
 	}
+	return !claimedNodes(machines)[node.Name] && !slices.ContainsFunc(machines, func(m unstructured.Unstructured) bool { return mayJoinAs(&m, node) }), nil
+}
+
+// claimedNodes returns the names of the Machines and of the Nodes that they are mapped to.
+func claimedNodes(machines []unstructured.Unstructured) map[string]bool {
+	names := map[string]bool{}
 	for i := range machines {
-		name, mapped := capi.NodeRef(&machines[i])
-		joins := !mapped && machines[i].GetAnnotations()[v1alpha1.SystemHostnameAnnotation] == "true" // its Node may have any name
-		if name == node || machines[i].GetName() == node || joins {
-			return false, nil
-		}
+		mapped, _ := capi.NodeRef(&machines[i])
+		names[machines[i].GetName()], names[mapped] = true, true
 	}
-	return true, nil
+	return names
+}
+
+// mayJoinAs reports whether Cluster API may still map a Machine to a Node with another name.
+func mayJoinAs(machine *unstructured.Unstructured, node *corev1.Node) bool {
+	_, mapped := capi.NodeRef(machine)
+	label := node.Labels[childcluster.MachineNameLabel]
+	return !mapped && (label == machine.GetName() || label == "" && machine.GetAnnotations()[v1alpha1.SystemHostnameAnnotation] == "true")
 }

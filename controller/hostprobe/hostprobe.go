@@ -6,7 +6,6 @@ package hostprobe
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"strconv"
@@ -53,6 +52,11 @@ type Hosts struct {
 	Live client.Reader
 	// Probe is SSH. If nil, every host counts as reachable.
 	Probe func(ctx context.Context, address string) bool
+	// Kubelet is Listens. If nil, a host that answers counts as clean.
+	Kubelet func(ctx context.Context, address string) bool
+	// AssumeOffAfter is the time after which a silent host counts as switched off, so that its volumes
+	// are detached; 0 means never.
+	AssumeOffAfter time.Duration
 }
 
 // Away returns the address of a ScheduledMachine's host if it does not answer, and otherwise "".
@@ -80,27 +84,4 @@ func (h Hosts) Away(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine 
 		return "", nil
 	}
 	return address, nil
-}
-
-// GivenUp reports whether the Machine has to be deleted although its host does not answer, because
-// of the annotation AbandonAnnotation or because AbandonDelay is over. since is when the host first
-// did not answer, or nil if that is now.
-func GivenUp(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, since *time.Time, now time.Time) bool {
-	return sm.Annotations[v1alpha1.AbandonAnnotation] == string(machine.GetUID()) || since != nil && now.Sub(*since) >= AbandonDelay
-}
-
-// WaitingToDelete returns the message of the condition HostAway for a Machine that has to be
-// deleted.
-func WaitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) string {
-	return fmt.Sprintf("Host %s does not answer over SSH, so Machine %s stays until it does, for %d days at most. If the address is wrong, correct it in %s %s. "+
-		"To abandon the host with k0s on it: kubectl -n %s annotate --overwrite sm %s %s=%s",
-		address, machine.GetName(), int(AbandonDelay/(24*time.Hour)), sm.Spec.InfrastructureSpec.Kind, capi.InfrastructureName(machine),
-		sm.Namespace, sm.Name, v1alpha1.AbandonAnnotation, machine.GetUID())
-}
-
-// WaitingToCreate returns the message of the condition HostAway for a Machine that has to be
-// created.
-func WaitingToCreate(address string) string {
-	return fmt.Sprintf("Host %s does not answer over SSH. The machine joins within two minutes after it does. "+
-		"If the address is wrong, correct it in spec.infrastructureSpec", address)
 }

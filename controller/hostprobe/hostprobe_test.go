@@ -72,7 +72,7 @@ func TestGivenUp(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			sm := &v1alpha1.ScheduledMachine{}
 			sm.Annotations = map[string]string{v1alpha1.AbandonAnnotation: tt.abandon}
-			require.Equal(t, tt.want, GivenUp(sm, machine, tt.since, now))
+			require.Equal(t, tt.want, givenUp(sm, machine, tt.since, now))
 		})
 	}
 }

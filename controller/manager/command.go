@@ -36,6 +36,11 @@ type Options struct {
 	PodKillWait time.Duration
 	// ProbeHosts delays the creation and deletion of a Machine until its host answers over SSH.
 	ProbeHosts bool
+	// AssumeHostOffAfter is the time after which the volumes of a silent host are detached; 0 means
+	// never.
+	AssumeHostOffAfter time.Duration
+	// LateCordon cordons a Node when its drain begins, instead of when its schedule closes.
+	LateCordon bool
 	// MaxJoins is the maximum number of hosts that join at the same time; 0 means no limit.
 	MaxJoins int
 	// HealthAddress and MetricsAddress are the addresses to listen on; "0" disables them.
@@ -78,6 +83,9 @@ func Command() *cobra.Command {
 		"how long an emergency removal waits for the Node's pods to end before it deletes the Machine, unless the host's clean-up kills them; 0: no wait")
 	flags.BoolVar(&o.ProbeHosts, "probe-hosts", true,
 		"create and delete a Machine only while its host answers over SSH; false if only the infrastructure provider can reach the hosts")
+	flags.DurationVar(&o.AssumeHostOffAfter, "assume-host-off-after", 0,
+		"detach the volumes of a host whose kubelet and SSH port have been silent for this long; a host that still runs can then damage them; 0: never")
+	flags.BoolVar(&o.LateCordon, "late-cordon", false, "cordon a Node after spec.gracefulShutdownTimeout, instead of when its schedule closes")
 	flags.IntVar(&o.MaxJoins, "max-joins", 4, "maximum number of hosts that join at the same time, less than the number of workers of the infrastructure provider; 0: no limit")
 	flags.StringVar(&o.HealthAddress, "health-address", ":8081", "address of /healthz and /readyz; 0: off")
 	flags.StringVar(&o.MetricsAddress, "metrics-address", "127.0.0.1:8080", "address of /metrics; 0: off")
@@ -112,6 +120,9 @@ func (o Options) validate() error {
 	}
 	if o.PodKillWait < 0 {
 		return errors.New("--pod-kill-wait must not be negative; 0 is no wait")
+	}
+	if o.AssumeHostOffAfter < 0 {
+		return errors.New("--assume-host-off-after must not be negative; 0 is never")
 	}
 	if o.MaxJoins < 0 {
 		return errors.New("--max-joins must not be negative; 0 is no limit")

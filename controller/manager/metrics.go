@@ -44,8 +44,7 @@ func machines(from client.Reader) []metrics.Machine {
 	}
 	machines := make([]metrics.Machine, len(all.Items))
 	for i := range all.Items {
-		status := &all.Items[i].Status
-		machines[i] = metrics.Machine{Phase: status.Phase, Scheduled: status.InSchedule}
+		machines[i] = metrics.MachineOf(&all.Items[i].Status)
 	}
 	return machines
 }

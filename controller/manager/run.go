@@ -62,6 +62,9 @@ func Run(ctx context.Context, cluster *rest.Config, o Options) error {
 	if err := addControllers(ctx, mgr, management, children, counted, o); err != nil {
 		return err
 	}
+	if err := mgr.Add(restoreCheck{live: mgr.GetAPIReader(), namespace: o.Namespace}); err != nil {
+		return err
+	}
 	return mgr.Start(ctx)
 }
 
@@ -151,7 +154,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 	machines := &scheduledmachine.Reconciler{
 		Client: management, Live: mgr.GetAPIReader(), Latest: management.latest, Children: children, Version: version,
 		Events: mgr.GetEventRecorder("5spot-controller"), Now: time.Now, Metrics: counted,
-		DrainRules: drainRules, Hosts: hosts, Joins: scheduledmachine.Joins{Limit: o.MaxJoins},
+		DrainRules: drainRules, LateCordon: o.LateCordon, Hosts: hosts, Joins: scheduledmachine.Joins{Limit: o.MaxJoins},
 		Providers: scheduledmachine.Providers{Informers: management.providers},
 	}
 	agents := &agentconfig.Reconciler{
@@ -166,7 +169,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 			}
 		},
 	}
-	for _, c := range []setup.Controller{emergencies.Controller(), machines.Controller(), agents.Controller(), connections.Controller()} {
+	for _, c := range []setup.Controller{emergencies.Controller(), emergencies.NodesController(), machines.Controller(), agents.Controller(), connections.Controller()} {
 		if err := c.AddTo(mgr); err != nil {
 			return fmt.Errorf("setting up the controller %s: %w", c.Name, err)
 		}
@@ -175,9 +178,9 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 }
 
 func hostsOf(mgr ctrl.Manager, o Options) hostprobe.Hosts {
-	hosts := hostprobe.Hosts{Live: mgr.GetAPIReader()}
+	hosts := hostprobe.Hosts{Live: mgr.GetAPIReader(), AssumeOffAfter: o.AssumeHostOffAfter}
 	if o.ProbeHosts {
-		hosts.Probe = hostprobe.SSH
+		hosts.Probe, hosts.Kubelet = hostprobe.SSH, hostprobe.Listens
 	}
 	return hosts
 }

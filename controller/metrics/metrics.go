@@ -46,6 +46,7 @@ type Metrics struct {
 	reconciles, errors                       *prometheus.CounterVec
 	evaluations, requests, drains, evictions *prometheus.CounterVec
 	returns                                  prometheus.Counter
+	waiting                                  prometheus.Gauge
 	requested, steps                         *prometheus.HistogramVec
 	running                                  running
 }
@@ -69,6 +70,8 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 		evictions: counter("evictions_total", "Evictions in drains by result: evicted, refused by a PodDisruptionBudget, or failed.", "result"),
 		returns: prometheus.NewCounter(prometheus.CounterOpts{Namespace: namespace, Name: "returns_total",
 			Help: "Reclaimed machines that were released to follow their schedule again."}),
+		waiting: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: namespace, Name: "reclaim_requests_waiting",
+			Help: "Requests of Nodes whose removal has not begun after ten seconds. Only the leader counts them."}),
 		requested: histogram("reclaim_observed_seconds",
 			"Time from a Node's request, by the node's clock, until the controller observed it."),
 		steps: histogram("removal_step_seconds",
@@ -77,7 +80,7 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 	}
 	m.zero()
 	for _, collector := range []prometheus.Collector{
-		m.reconciles, m.errors, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.requested, m.steps,
+		m.reconciles, m.errors, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.requested, m.steps,
 	} {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("registering metrics: %w", err)
@@ -122,6 +125,9 @@ func (m *Metrics) Evaluated(active bool, err error) {
 
 // Request counts a request, once.
 func (m *Metrics) Request(outcome Outcome) { m.requests.WithLabelValues(string(outcome)).Inc() }
+
+// AddWaiting changes the number of requests that wait.
+func (m *Metrics) AddWaiting(change int) { m.waiting.Add(float64(change)) }
 
 // Drain counts a drain that ended.
 func (m *Metrics) Drain(end Drain) { m.drains.WithLabelValues(string(end)).Inc() }

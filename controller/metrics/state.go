@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
@@ -25,6 +26,17 @@ type Machine struct {
 	Phase v1alpha1.Phase
 	// Scheduled reports whether the schedule is open, also while the machine is held out.
 	Scheduled bool
+	// NotClean is the reason of the condition HostNotClean, or "".
+	NotClean string
+}
+
+// MachineOf returns the labels of a ScheduledMachine.
+func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
+	machine := Machine{Phase: status.Phase, Scheduled: status.InSchedule}
+	if unclean := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostNotClean); unclean != nil {
+		machine.NotClean = unclean.Reason
+	}
+	return machine
 }
 
 // phases returns all values of the label phase. A ScheduledMachine without a phase has not been
@@ -41,6 +53,7 @@ func RegisterState(registry prometheus.Registerer, sources Sources) error {
 	c := &stateCollector{
 		sources:   sources,
 		machines:  gauge("scheduledmachines", "ScheduledMachines by phase, and by whether their schedule is open.", "phase", "scheduled"),
+		notClean:  gauge("hosts_not_clean", "Hosts that may still run the cluster's software after their removal, by reason.", "reason"),
 		children:  gauge("child_clusters", "Child clusters of ScheduledMachines by state: connected or lost.", "state"),
 		leader:    gauge("leader", "1 on the leader, 0 on a standby replica."),
 		suspended: gauge("eject_suspended", "1 while --suspend-eject suspends the removals that Nodes request."),
@@ -56,13 +69,13 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 }
 
 type stateCollector struct {
-	sources                               Sources
-	machines, children, leader, suspended *prometheus.Desc
+	sources                                         Sources
+	machines, notClean, children, leader, suspended *prometheus.Desc
 }
 
 // Describe implements prometheus.Collector.
 func (c *stateCollector) Describe(to chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{c.machines, c.children, c.leader, c.suspended} {
+	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.children, c.leader, c.suspended} {
 		to <- desc
 	}
 }
@@ -72,12 +85,16 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 	send := func(desc *prometheus.Desc, value int, labels ...string) {
 		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(value), labels...)
 	}
-	counts := map[Machine]int{}
+	counts, notClean := map[Machine]int{}, map[string]int{}
 	for _, machine := range c.sources.Machines() {
 		if machine.Phase == "" {
 			machine.Phase = v1alpha1.PhasePending
 		}
-		counts[machine]++
+		counts[Machine{Phase: machine.Phase, Scheduled: machine.Scheduled}]++
+		notClean[machine.NotClean]++
+	}
+	for _, reason := range []string{v1alpha1.ReasonHostSilent, v1alpha1.ReasonKubeletRuns, v1alpha1.ReasonHostCleansUp} {
+		send(c.notClean, notClean[reason], reason)
 	}
 	for _, phase := range phases() {
 		send(c.machines, counts[Machine{Phase: phase}], string(phase), "false")

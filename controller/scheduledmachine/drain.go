@@ -41,6 +41,9 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (bool, error) {
 	record := s.sm.Status.Shutdown
 	if record.DrainedAt != nil && s.node != nil {
 		s.drained = metrics.Drained // nodeDrainTimeout does not limit the wait for volumes
+		if end, bounded := s.drainEnd(); bounded && !record.DrainedAt.Time.Before(end) {
+			s.drained = metrics.DrainTimedOut
+		}
 		return true, nil
 	}
 	if record.DrainStartedAt == nil {
@@ -93,23 +96,41 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope) (bool, error) {
 	return false, nil
 }
 
-// awaitVolumes waits until the kubelet has unmounted the volumes of the drained pods. Without Node and
-// kubelet, the attach/detach controller would block them for six minutes.
-func awaitVolumes(_ context.Context, s *scope) (bool, error) {
-	if s.drained != metrics.Drained || len(s.node.Status.VolumesInUse) == 0 || drain.IsSilent(s.node) {
+// awaitVolumes waits until the kubelet has unmounted the volumes of the pods, and ends those that
+// still have one when the drain times out. Without Node and kubelet, the attach/detach controller
+// would block the volumes for six minutes.
+func awaitVolumes(ctx context.Context, s *scope) (bool, error) {
+	if s.drained == "" || !drain.UsesVolumes(s.node) || drain.IsOutOfService(s.node) {
 		return true, nil
 	}
-	record := s.sm.Status.Shutdown
+	record, timedOut := s.sm.Status.Shutdown, s.drained == metrics.DrainTimedOut
 	if record.DrainedAt == nil {
-		now := microtime(s.now)
-		record.DrainedAt = &now
+		record.DrainedAt = new(microtime(s.now))
 	}
 	end := record.DrainedAt.Add(volumeTimeout)
 	if s.over(end) {
 		return true, nil
 	}
 	s.wait(v1alpha1.ReasonDraining, "Node %s is drained. Waiting until its volumes are unmounted, at most until %s", s.node.Name, clock(end))
-	return false, nil
+	if !timedOut {
+		return false, nil
+	}
+	if last := s.condition(v1alpha1.ConditionShuttingDown); last.reason == v1alpha1.ReasonDraining {
+		s.wait(last.reason, "%s", last.message) // the event DrainTimedOut lists the pods from it
+	}
+	return false, drain.DeletePodsWithVolumes(ctx, s.child, s.node)
+}
+
+// markRemainingPods sets the condition DisruptionTarget on the pods that end with the Machine. An
+// error does not delay its deletion.
+func markRemainingPods(ctx context.Context, s *scope) (bool, error) {
+	if s.node == nil || s.clusterLeaves() {
+		return true, nil
+	}
+	if err := drain.MarkRemaining(ctx, s.child, s.node); err != nil {
+		ctrl.LoggerFrom(ctx).Info("Setting the condition DisruptionTarget failed", "node", s.node.Name, "reason", err.Error())
+	}
+	return true, nil
 }
 
 func (r *Reconciler) countEviction(err error) {

@@ -57,7 +57,7 @@ func TestCancelShutdown_ReturnsNodeOfCancelledKillSwitch(t *testing.T) {
 	d.power(false)
 	connection, err := d.reconciler.Children.Get(childcluster.Key(d.stored()))
 	require.NoError(t, err)
-	require.NoError(t, drain.TakeOutOfService(t.Context(), connection, d.node()))
+	require.NoError(t, drain.TakeOutOfService(t.Context(), connection, d.node(), false))
 	sm := d.stored()
 	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: d.machine().GetUID(), StartedAt: microtime(d.now), CordonedNodeUID: d.node().UID}
 	require.NoError(t, d.management.Status().Update(t.Context(), sm))

@@ -24,9 +24,10 @@ func (d *fixture) pause(paused bool) {
 // its Node are unchanged.
 func (d *fixture) awaitsResume() {
 	d.t.Helper()
+	cordoned := d.node().Spec.Unschedulable
 	d.reconcileUntilStable()
 	require.Nil(d.t, d.machine().GetDeletionTimestamp())
-	require.False(d.t, d.node().Spec.Unschedulable)
+	require.Equal(d.t, cordoned, d.node().Spec.Unschedulable)
 	require.Equal(d.t, v1alpha1.PhaseShuttingDown, d.stored().Status.Phase)
 	waiting := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionShuttingDown)
 	require.Equal(d.t, v1alpha1.ReasonPaused, waiting.Reason)

@@ -60,6 +60,8 @@ type Reconciler struct {
 	DrainRules bool
 	// Hosts checks whether a host is up before its Machine is created or deleted.
 	Hosts hostprobe.Hosts
+	// LateCordon cordons a Node when its drain begins, instead of when its schedule closes.
+	LateCordon bool
 	// Joins limits the hosts that join at the same time.
 	Joins Joins
 	// Metrics counts reconciles, evaluations, drains and evictions.
@@ -158,6 +160,7 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	defer func() { err = errors.Join(err, r.save(ctx, s)) }()
 	steps := []func(context.Context, *scope) error{
 		r.readSchedule, r.hold, r.readCluster, r.readMachine, r.migrate, r.readNode, r.reconcileMachine, r.reconcileJoin, r.reconcileTaints,
+		r.markNode, r.checkHostClean,
 	}
 	if s.deleting() {
 		steps = steps[1:] // an invalid schedule must not block the deletion

@@ -2,6 +2,7 @@ package scheduledmachine
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -26,7 +27,7 @@ type step func(context.Context, *scope) (over bool, err error)
 // shutDown drains the Node and deletes the Machine, as far as possible in this reconcile.
 func (r *Reconciler) shutDown(ctx context.Context, s *scope) error {
 	s.beginShutdown()
-	for _, run := range []step{r.releasePods, awaitGrace, r.drain, awaitVolumes, awaitBootstrapData, r.awaitHost, r.deleteMachine} {
+	for _, run := range []step{r.releasePods, r.awaitGrace, r.drain, awaitVolumes, awaitBootstrapData, r.awaitHost, markRemainingPods, r.deleteMachine} {
 		if over, err := run(ctx, s); err != nil || !over {
 			return err
 		}
@@ -58,15 +59,23 @@ func (s *scope) beginShutdown() {
 	}
 }
 
-// awaitGrace waits for gracefulShutdownTimeout. A Machine without a Node is removed without that
-// wait.
-func awaitGrace(_ context.Context, s *scope) (bool, error) {
+// awaitGrace waits for gracefulShutdownTimeout, and cordons the Node, so that no pod starts that
+// would be evicted minutes later. A Machine without a Node is removed without that wait.
+func (r *Reconciler) awaitGrace(ctx context.Context, s *scope) (bool, error) {
 	node, joined := capi.NodeRef(s.machine)
 	end := s.sm.Status.Shutdown.StartedAt.Add(timeout(s.sm.Spec.GracefulShutdownTimeout))
 	if !joined || s.clusterLeaves() || s.over(end) {
 		return true, nil
 	}
 	s.wait(v1alpha1.ReasonGracePeriod, "The drain of Node %s begins at %s, after spec.gracefulShutdownTimeout", node, clock(end))
+	if r.LateCordon || s.node == nil {
+		return false, nil
+	}
+	if err := r.cordon(ctx, s); errors.Is(err, errStoring) {
+		return false, err
+	} else if err != nil {
+		s.requeueAfter(drainRetryInterval) // the drain reports an error that persists
+	}
 	return false, nil
 }
 
@@ -116,23 +125,18 @@ func (r *Reconciler) reportDrain(s *scope) {
 	events.DrainTimedOut(r.Events, s.sm, name, last.message)
 }
 
-// cancelShutdown cancels a shutdown when the schedule opens again.
+// cancelShutdown cancels a shutdown when the schedule opens again, or when a silent host is back.
 func (r *Reconciler) cancelShutdown(ctx context.Context, s *scope) error {
-	record := s.sm.Status.Shutdown
-	if record == nil {
-		return nil
+	if s.isOutOfTouch() {
+		return r.awaitSilentHost(ctx, s)
+	}
+	if s.sm.Status.Shutdown == nil {
+		return s.returnRestoredNode(ctx)
 	}
 	if _, joined := capi.NodeRef(s.machine); joined && (s.child == nil || s.condition(v1alpha1.ConditionNodeIdentityMismatch).status == metav1.ConditionTrue) {
 		return nil // retried when the child cluster is reachable and the Node's identity is clear
 	}
 	if s.node != nil {
-		if !nodeReady(s.node) && drain.IsOutOfService(s.node) {
-			if ok, err := r.mayProceed(ctx, s); err != nil || !ok || s.answers {
-				return err // the Node's next watch event triggers a reconcile
-			}
-			_, err := r.deleteMachine(ctx, s) // its host is given up
-			return err
-		}
 		if err := r.uncordon(ctx, s); err != nil && (apierrors.IsConflict(err) || !childcluster.Moved(err)) {
 			return err
 		}

@@ -97,7 +97,7 @@ func TestAwaitGrace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, tt.later)
 			tt.change(s)
-			over, err := awaitGrace(t.Context(), s)
+			over, err := (&Reconciler{}).awaitGrace(t.Context(), s)
 			require.NoError(t, err)
 			require.Equal(t, tt.over, over)
 			require.Equal(t, tt.wake, s.wake)

@@ -109,7 +109,7 @@ func (s *scope) setConditions(message string) {
 	s.set(v1alpha1.ConditionMachineReady, s.machineReady())
 	s.setNotBroughtOver()
 	s.setWhileTrue(v1alpha1.ConditionStalled, s.fault != nil, s.faultReason(), message)
-	s.set(v1alpha1.ConditionReady, s.ready(message))
+	s.set(v1alpha1.ConditionReady, s.unlessHostNotClean(s.ready(message)))
 }
 
 func (s *scope) phase() (v1alpha1.Phase, string) {

@@ -15,7 +15,8 @@ import (
 
 // Flags are the controller's options. Zero values are the defaults.
 type Flags struct {
-	SuspendEject bool
+	SuspendEject, LateCordon bool
+	AssumeHostOffAfter       time.Duration
 	// NoProbes is --probe-hosts=false.
 	NoProbes    bool
 	MaxJoins    int
@@ -38,7 +39,7 @@ func Product(e Environment) ([]setup.Controller, error) {
 	if e.Flags.NoProbes {
 		e.Probe = nil
 	}
-	hosts := hostprobe.Hosts{Live: e.Live, Probe: e.Probe}
+	hosts := hostprobe.Hosts{Live: e.Live, Probe: e.Probe, Kubelet: e.Probe, AssumeOffAfter: e.Flags.AssumeHostOffAfter}
 	removal := &emergency.Reconciler{
 		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2,
 		Events: e.Events, Now: e.Now, PodKillWait: cmp.Or(e.Flags.PodKillWait, podKillWait), Instance: "simulated", Metrics: counted, Hosts: hosts,
@@ -46,11 +47,11 @@ func Product(e Environment) ([]setup.Controller, error) {
 	}
 	ordinary := &scheduledmachine.Reconciler{
 		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2, Events: e.Events, Now: e.Now, Metrics: counted,
-		Hosts: hosts, Joins: scheduledmachine.Joins{Limit: cmp.Or(e.Flags.MaxJoins, maxJoins)}, DrainRules: true,
+		Hosts: hosts, Joins: scheduledmachine.Joins{Limit: cmp.Or(e.Flags.MaxJoins, maxJoins)}, DrainRules: true, LateCordon: e.Flags.LateCordon,
 	}
 	agents := &agentconfig.Reconciler{
 		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2,
 		Management: "management", Events: e.Events, Wrap: counted.Reconciler,
 	}
-	return []setup.Controller{removal.Controller(), ordinary.Controller(), agents.Controller()}, nil
+	return []setup.Controller{removal.Controller(), removal.NodesController(), ordinary.Controller(), agents.Controller()}, nil
 }

@@ -1,0 +1,102 @@
+package drain
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+)
+
+// Disruption is the reason of the pod condition DisruptionTarget, by which the podFailurePolicy of
+// a Job distinguishes the loss of a machine from a failure of the pod. It does not name the owner's
+// program.
+type Disruption string
+
+// Reasons for which the controller ends pods. Evicted pods get their reason from the API server.
+const (
+	Reclaimed     Disruption = "MachineReclaimed"
+	KillSwitch    Disruption = "MachineKillSwitch"
+	ScheduleEnded Disruption = "MachineScheduleEnded"
+	HostSilent    Disruption = "MachineSilent"
+	NotLent       Disruption = "MachineNotLent"
+)
+
+// markTimeout limits the requests for the condition of one pod.
+const markTimeout = 3 * time.Second
+
+// readsDisruption reports whether a controller may read how the pod ended. Queueing systems track
+// pods without an owner by a finalizer.
+func readsDisruption(pod *metav1.PartialObjectMetadata) bool {
+	owner := metav1.GetControllerOfNoCopy(pod)
+	if owner == nil {
+		return len(pod.Finalizers) > 0
+	}
+	return owner.Kind != "ReplicaSet" && owner.Kind != "StatefulSet" && owner.Kind != "ReplicationController"
+}
+
+// mark sets the condition. With final, no kubelet will report the end of the pod. An error is only
+// logged, because the pod has to end in any case.
+func (d Disruption) mark(ctx context.Context, connection *childcluster.Connection, pod *metav1.PartialObjectMetadata, final bool) {
+	ctx, cancel := context.WithTimeout(ctx, markTimeout)
+	defer cancel()
+	err := connection.Mark(ctx, func(ctx context.Context) error {
+		return retry.RetryOnConflict(retry.DefaultRetry, func() error { return d.patch(ctx, connection.Client, pod, final) })
+	})
+	if err != nil && !childcluster.Moved(err) {
+		ctrl.LoggerFrom(ctx).Info("Setting the condition DisruptionTarget failed", "pod", client.ObjectKeyFromObject(pod), "reason", err.Error())
+	}
+}
+
+// patch writes the condition. With final it also sets the phase Failed, unless the pod has ended:
+// a Job with a podFailurePolicy does not replace a pod before that.
+func (d Disruption) patch(ctx context.Context, c client.Client, pod *metav1.PartialObjectMetadata, final bool) error {
+	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	metadata := map[string]any{"uid": pod.UID}
+	status := map[string]any{"conditions": []corev1.PodCondition{{
+		Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, LastTransitionTime: metav1.Now(),
+		Reason: string(d), Message: "5-Spot removes the pod from its lent machine",
+	}}}
+	if final {
+		err := c.Get(ctx, client.ObjectKeyFromObject(pod), target)
+		if err != nil || target.Status.Phase == corev1.PodSucceeded || target.Status.Phase == corev1.PodFailed {
+			return err
+		}
+		metadata["resourceVersion"], status["phase"] = target.ResourceVersion, corev1.PodFailed
+	}
+	patch, err := json.Marshal(map[string]any{"metadata": metadata, "status": status})
+	if err != nil {
+		return err
+	}
+	return c.Status().Patch(ctx, target, client.RawPatch(types.StrategicMergePatchType, patch))
+}
+
+// MarkRemaining sets the condition on the pods that a drain has left, before the clean-up of the
+// host kills them.
+func MarkRemaining(ctx context.Context, connection *childcluster.Connection, node *corev1.Node) error {
+	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
+	var group sync.WaitGroup
+	for i := range pods {
+		if readsDisruption(&pods[i]) {
+			group.Go(func() { ScheduleEnded.mark(ctx, connection, &pods[i], false) })
+		}
+	}
+	group.Wait()
+	return err
+}
+
+// unfinished selects the pods that have neither succeeded nor failed.
+func unfinished() fields.Selector {
+	return fields.AndSelectors(
+		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodSucceeded)),
+		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodFailed)))
+}

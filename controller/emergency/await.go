@@ -1,0 +1,163 @@
+package emergency
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
+)
+
+const (
+	// freshRequest is the age up to which a request proves that its host is up. After the host has
+	// slept, its kubelet reports later than its agent.
+	freshRequest = time.Minute
+	// volumeTimeout is how long the deletes wait for volumes in use. The kubelet needs three seconds
+	// to kill a pod, and reports its volumes every ten.
+	volumeTimeout = 15 * time.Second
+	// pollInterval is the interval at which the remaining pods and volumes are checked.
+	pollInterval = 250 * time.Millisecond
+	// machinePollInterval is the interval at which the Machine is checked, in case its watch event is
+	// lost.
+	machinePollInterval = 10 * time.Second
+)
+
+// step returns 0 if it is complete, and otherwise the time after which to run it again.
+type step func(context.Context, *scope) (time.Duration, error)
+
+// await runs steps up to the first one that is not complete.
+func await(ctx context.Context, s *scope, steps ...step) (time.Duration, error) {
+	for _, run := range steps {
+		wait, err := run(ctx, s)
+		if err != nil {
+			return 0, err
+		}
+		if wait > 0 {
+			return wait, nil
+		}
+	}
+	return 0, nil
+}
+
+// awaitHost waits for a host that does not answer. The Machine and the cordoned Node are kept until
+// then: without the Machine the host would not be cleaned, and without the cordon pods would start
+// at its next boot.
+func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, error) {
+	if r.within(s.known.hostUpAt, volumeTimeout+time.Second) {
+		return 0, nil // the next steps poll, and must not cause a probe each time
+	}
+	node := s.node(ctx)
+	host, err := r.checkHost(ctx, s, node)
+	if err != nil {
+		return 0, err
+	}
+	if host.Waiting == "" {
+		s.known.hostUpAt = *r.now()
+		if s.known.hostBackAt.IsZero() && meta.IsStatusConditionTrue(s.sm.Status.Conditions, v1alpha1.ConditionHostAway) {
+			s.known.hostBackAt = s.known.hostUpAt
+		}
+		return 0, nil
+	}
+	if host.Silent && !drain.IsOutOfService(node) {
+		err = ignoreGone(drain.TakeOutOfService(ctx, s.child, node, host.Off))
+	}
+	return hostprobe.Interval, errors.Join(err, r.storeHoldup(ctx, s, capi.Holdup{Reason: v1alpha1.ReasonHostAway, Message: host.Waiting, Stuck: true}))
+}
+
+// checkHost probes the host, unless its request or its kubelet proves that it is up.
+func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *corev1.Node) (hostprobe.Verdict, error) {
+	if s.reclaim != nil && (r.within(s.reclaim.RequestedAt, freshRequest) || node != nil && !drain.IsSilent(node)) {
+		return hostprobe.Verdict{}, nil
+	}
+	machine, err := r.ownMachine(ctx, s.sm)
+	if machine == nil || machine.GetDeletionTimestamp() != nil {
+		return hostprobe.Verdict{}, err
+	}
+	return r.Hosts.Check(ctx, s.sm, machine, node, r.Now())
+}
+
+// awaitVolumes waits until the kubelet has unmounted the volumes of the deleted pods. Without Node
+// and kubelet, the attach/detach controller would block them for six minutes.
+func (r *Reconciler) awaitVolumes(ctx context.Context, s *scope) (time.Duration, error) {
+	if (r.within(s.steps.ObservedAt, volumeTimeout) || r.within(s.known.hostBackAt, volumeTimeout)) && drain.UsesVolumes(s.node(ctx)) {
+		return pollInterval, nil
+	}
+	return 0, nil
+}
+
+// awaitKubelet keeps the Node while its kubelet has to kill the pods, because no clean-up of the
+// host does that now. Without its Node, kubelet 1.34 needs 13 s for that instead of 4 s. Kubelet
+// 1.37 does not need its Node.
+func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration, error) {
+	node := s.node(ctx)
+	if node == nil || !r.within(s.steps.ObservedAt, r.PodKillWait) {
+		return 0, nil
+	}
+	kubelet, err := version.ParseGeneric(node.Status.NodeInfo.KubeletVersion)
+	stalls := err == nil && kubelet.LessThan(version.MajorMinor(1, 37))
+	if stalls && !r.hostKillsPods(ctx, s) && (s.cleared() != nil || s.podsAlive > 0) {
+		return pollInterval, nil
+	}
+	return 0, nil
+}
+
+// hostKillsPods reports whether the deletion of the Machine kills the processes of the pods at once.
+func (r *Reconciler) hostKillsPods(ctx context.Context, s *scope) bool {
+	machine, _ := r.recordedMachine(ctx, s)
+	cluster, _ := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
+	return machine != nil && capi.MadeToCleanPods(machine) && !capi.HasDeletionHook(machine) && cluster != nil && !capi.Paused(cluster)
+}
+
+// awaitEvents is complete when the events of the removal are stored.
+func (r *Reconciler) awaitEvents(ctx context.Context, s *scope) (time.Duration, error) {
+	machine, err := r.recordedMachine(ctx, s)
+	if err != nil {
+		return 0, err
+	}
+	return 0, r.report(ctx, s, machine)
+}
+
+// awaitPods waits until the pods have ended. When the Machine is gone, no kubelet reports that any
+// more.
+func (r *Reconciler) awaitPods(ctx context.Context, s *scope) (time.Duration, error) {
+	if s.steps.PodsGoneAt != nil || !s.onChild() {
+		return 0, nil
+	}
+	if machine, err := r.recordedMachine(ctx, s); err != nil || machine != nil {
+		return pollInterval, err
+	}
+	if err := r.forcePods(ctx, s); err != nil && !r.completesDespite(ctx, s, err) {
+		return 0, err
+	}
+	return 0, nil
+}
+
+// awaitMachine waits until the Machine is gone, and reports a deletion that only a user can unblock.
+func (r *Reconciler) awaitMachine(ctx context.Context, s *scope) (time.Duration, error) {
+	machine, err := r.recordedMachine(ctx, s)
+	if machine == nil {
+		return 0, err
+	}
+	if machine.GetDeletionTimestamp() == nil {
+		return machinePollInterval, nil // the cache lags behind the DELETE
+	}
+	if waiting := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionShuttingDown); waiting != nil && waiting.Reason == v1alpha1.ReasonPaused {
+		r.releaseHost(ctx, s, machine) // Cluster API may not notice the end of the pause before its next resync, up to ten minutes later
+	}
+	cluster, err := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
+	if err != nil {
+		return 0, err
+	}
+	infrastructure, err := capi.GetStuckInfrastructure(ctx, r.Live, s.sm, machine, r.Now())
+	if err != nil {
+		return 0, err
+	}
+	return machinePollInterval, r.storeHoldup(ctx, s, capi.ExplainDeletion(s.sm, machine, cluster, infrastructure))
+}

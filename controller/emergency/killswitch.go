@@ -1,0 +1,101 @@
+package emergency
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/drain"
+)
+
+// beginTermination reports whether the kill switch has a Machine to remove, and prepares its
+// record.
+func (r *Reconciler) beginTermination(ctx context.Context, s *scope) (bool, error) {
+	machine, err := r.ownMachine(ctx, s.sm)
+	if err != nil || machine == nil {
+		return false, err
+	}
+	node, err := r.nodeName(ctx, s.sm, machine)
+	if err != nil {
+		return false, err
+	}
+	uid, err := s.nodeUID(ctx, node)
+	if err != nil {
+		return false, err
+	}
+	s.steps = &v1alpha1.Removal{NodeName: node, NodeUID: uid, MachineUID: machine.GetUID(), ObservedAt: *r.now()}
+	ctrl.LoggerFrom(ctx).Info("Removing the machine, because spec.killSwitch is true", "node", node)
+	return true, nil
+}
+
+// nodeUID reads a Node's UID from the API server. It returns "" if there is no such Node or no
+// connection.
+func (s *scope) nodeUID(ctx context.Context, name string) (types.UID, error) {
+	if name == "" || s.child == nil {
+		return "", nil
+	}
+	node := &corev1.Node{}
+	err := s.child.Urgent(ctx, func(ctx context.Context) error {
+		return s.child.Client.Get(ctx, types.NamespacedName{Name: name}, node)
+	})
+	return node.UID, missingNode(err, name)
+}
+
+// findNode looks for the Node if the kill switch was recorded without a connection to the child
+// cluster. An error does not stop the removal: the next reconcile tries again.
+func (r *Reconciler) findNode(ctx context.Context, s *scope) {
+	if s.reclaim != nil || s.child == nil || s.steps.NodeUID != "" || s.steps.MachineDeletedAt != nil {
+		return
+	}
+	machine, err := r.ownMachine(ctx, s.sm)
+	if err != nil || machine == nil {
+		return
+	}
+	name, err := r.nodeName(ctx, s.sm, machine)
+	if err != nil {
+		return
+	}
+	if uid, err := s.nodeUID(ctx, name); err == nil {
+		s.steps.NodeName, s.steps.NodeUID = name, uid
+	}
+}
+
+// isCancelled reports whether the kill switch was set to false before anything was deleted, while
+// the removal waited for its host.
+func (s *scope) isCancelled() bool {
+	return s.recorded && s.reclaim == nil && !s.sm.Spec.KillSwitch && s.steps.NodeDeletedAt == nil && s.steps.MachineDeletedAt == nil
+}
+
+// cancelTermination keeps the machine in its cluster.
+func (r *Reconciler) cancelTermination(ctx context.Context, s *scope) error {
+	if s.onChild() {
+		node := &corev1.Node{}
+		node.Name, node.UID = s.steps.NodeName, s.steps.NodeUID
+		err := drain.ReturnToService(ctx, s.child, node, false)
+		if apierrors.IsNotFound(err) {
+			s.steps.NodeDeletedAt = r.now() // too late: the retry continues the removal
+			return err
+		}
+		if ignoreGone(err) != nil {
+			return err
+		}
+	}
+	err := r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+		status.Termination = nil
+		if s.child == nil && s.steps.NodeUID != "" {
+			// Package scheduledmachine returns the Node to service when the child cluster is connected.
+			status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: s.steps.MachineUID, StartedAt: *r.now(), CordonedNodeUID: s.steps.NodeUID}
+		}
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
+	})
+	if err == nil {
+		*s.known = remembered{written: s.sm.DeepCopy()}
+	}
+	return err
+}

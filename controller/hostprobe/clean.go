@@ -1,0 +1,65 @@
+package hostprobe
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+)
+
+const (
+	sshPort     = 22
+	kubeletPort = "10250"
+)
+
+// Listens reports whether a TCP port accepts a connection within a second.
+func Listens(ctx context.Context, address string) bool {
+	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// NotClean returns the reason and message of the condition HostNotClean for a host whose Machine is
+// gone, or "" if there is no sign of a failed clean-up. k0smotron only logs such a failure.
+//
+// The kubelet's port is not probed if SSH has another port than 22, because the address may then be
+// that of a gateway.
+func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (reason, message string) {
+	infrastructure, err := capi.InfrastructureOf(sm, nil)
+	if err != nil || h.Probe == nil {
+		return "", ""
+	}
+	host, port, ok := capi.SSHAddress(infrastructure)
+	address := net.JoinHostPort(host, strconv.Itoa(port))
+	switch {
+	case !ok:
+	case !h.Probe(ctx, address):
+		return v1alpha1.ReasonHostSilent, fmt.Sprintf("Host %s does not answer over SSH, so k0s may still be on it: "+
+			"switch it on, or correct its address in spec.infrastructureSpec", address)
+	case h.Kubelet != nil && port == sshPort && h.Kubelet(ctx, net.JoinHostPort(host, kubeletPort)):
+		return v1alpha1.ReasonKubeletRuns, fmt.Sprintf("A kubelet still runs on host %s after its clean-up: "+
+			"if that lasts for minutes, check k0smotron's log for SSH errors, and run k0s stop and k0s reset on the host", host)
+	}
+	return "", ""
+}
+
+// SetNotClean sets the condition HostNotClean. Its time is that of the last change of the reason.
+func SetNotClean(sm *v1alpha1.ScheduledMachine, reason, message string, now time.Time) {
+	conditions := &sm.Status.Conditions
+	if was := meta.FindStatusCondition(*conditions, v1alpha1.ConditionHostNotClean); was != nil && was.Reason != reason {
+		was.LastTransitionTime = metav1.NewTime(now)
+	}
+	meta.SetStatusCondition(conditions, metav1.Condition{
+		Type: v1alpha1.ConditionHostNotClean, Status: metav1.ConditionTrue, Reason: reason, Message: message,
+		LastTransitionTime: metav1.NewTime(now), ObservedGeneration: sm.Generation,
+	})
+}

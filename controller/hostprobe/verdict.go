@@ -1,0 +1,98 @@
+package hostprobe
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/drain"
+)
+
+// Verdict is what is known about a host.
+type Verdict struct {
+	// Answers reports whether the host answers over SSH, or is not probed.
+	Answers bool
+	// Waiting is the message of the condition HostAway. It is empty if the Machine may be created or
+	// deleted, because the host answers or is given up.
+	Waiting string
+	// Silent reports whether the Node's kubelet does not report either, so that its pods can be
+	// released.
+	Silent bool
+	// Off reports whether a silent host is known to be switched off, so that its volumes can be
+	// detached. Silence alone is no proof: the host may be asleep, or its network down.
+	Off bool
+}
+
+// Check probes the host of a ScheduledMachine and decides what follows from the result. machine and
+// node are nil if they do not exist.
+func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, node *corev1.Node, now time.Time) (Verdict, error) {
+	address, err := h.Away(ctx, sm, machine)
+	switch {
+	case err != nil || address == "":
+		return Verdict{Answers: err == nil}, err
+	case machine == nil:
+		return Verdict{Waiting: waitingToCreate(address)}, nil
+	case givenUp(sm, machine, awaySince(sm), now):
+		ctrl.LoggerFrom(ctx).Info("Giving up a host that does not answer", "address", address)
+		return Verdict{}, nil
+	}
+	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address)}
+	if node != nil && drain.IsSilent(node) {
+		since, _ := drain.SilentSince(node)
+		verdict.Silent, verdict.Off = true, h.knownOff(sm, since, now)
+		if drain.UsesVolumes(node) && !verdict.Off && !drain.IsOutOfService(node) {
+			verdict.Waiting = waitingForVolumes(sm, since) + verdict.Waiting
+		}
+	}
+	return verdict, nil
+}
+
+// knownOff reports whether a user has confirmed that the host is off, or AssumeOffAfter is over. A
+// confirmation has the start of the silence as its value, so it does not apply to the next outage.
+func (h Hosts) knownOff(sm *v1alpha1.ScheduledMachine, silentSince, now time.Time) bool {
+	confirmed := strings.Trim(sm.Annotations[v1alpha1.HostOffAnnotation], " \t\r\n\"'.")
+	return strings.EqualFold(confirmed, silentSince.UTC().Format(time.RFC3339)) || h.AssumeOffAfter > 0 && now.Sub(silentSince) >= h.AssumeOffAfter
+}
+
+func awaySince(sm *v1alpha1.ScheduledMachine) *time.Time {
+	if known := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionHostAway); known != nil {
+		return &known.LastTransitionTime.Time
+	}
+	return nil
+}
+
+func waitingForVolumes(sm *v1alpha1.ScheduledMachine, since time.Time) string {
+	return fmt.Sprintf("Pods with volumes stay, because the host may still write to them. If it is switched off, not asleep: "+
+		"kubectl -n %s annotate --overwrite sm %s %s=%s. ", sm.Namespace, sm.Name, v1alpha1.HostOffAnnotation, since.UTC().Format(time.RFC3339))
+}
+
+// givenUp reports whether the Machine has to be deleted although its host does not answer, because
+// of the annotation AbandonAnnotation or because AbandonDelay is over. since is when the host first
+// did not answer, or nil if that is now.
+func givenUp(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, since *time.Time, now time.Time) bool {
+	return sm.Annotations[v1alpha1.AbandonAnnotation] == string(machine.GetUID()) || since != nil && now.Sub(*since) >= AbandonDelay
+}
+
+// waitingToDelete returns the message of the condition HostAway for a Machine that has to be
+// deleted.
+func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) string {
+	return fmt.Sprintf("Host %s does not answer over SSH, so Machine %s stays until it does, for %d days at most. If the address is wrong, correct it in %s %s. "+
+		"To abandon the host with k0s on it: kubectl -n %s annotate --overwrite sm %s %s=%s",
+		address, machine.GetName(), int(AbandonDelay/(24*time.Hour)), sm.Spec.InfrastructureSpec.Kind, capi.InfrastructureName(machine),
+		sm.Namespace, sm.Name, v1alpha1.AbandonAnnotation, machine.GetUID())
+}
+
+// waitingToCreate returns the message of the condition HostAway for a Machine that has to be
+// created.
+func waitingToCreate(address string) string {
+	return fmt.Sprintf("Host %s does not answer over SSH. The machine joins within two minutes after it does. "+
+		"If the address is wrong, correct it in spec.infrastructureSpec", address)
+}

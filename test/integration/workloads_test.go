@@ -1,0 +1,112 @@
+package integration
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/testenv"
+)
+
+// statefulSet has an attachable volume, and a Node that is not lent to move to.
+const statefulSet = `
+{apiVersion: v1, kind: Node, metadata: {name: server, annotations: {volumes.kubernetes.io/controller-managed-attach-detach: "true"}}}
+---
+{apiVersion: v1, kind: PersistentVolume, metadata: {name: disk}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi},
+  csi: {driver: example.test, volumeHandle: disk}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: disk}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+---
+{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}},
+  spec: {containers: [{name: db, image: db, volumeMounts: [{name: disk, mountPath: /data}]}], volumes: [{name: disk, persistentVolumeClaim: {claimName: disk}}]}}}}`
+
+// kube-controller-manager is real. The test stands in for the scheduler, the CSI driver and the
+// kubelet's volume manager.
+func TestWorkloads_ContinueElsewhere(t *testing.T) {
+	controlplane.RequireNode(t)
+	l, ctx := newEnvironment(t)
+	manager, err := l.Child.StartControllers("job", "statefulset", "persistentvolume-binder", "attachdetach")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = manager.Stop() })
+
+	t.Run("the documented Job completes", func(t *testing.T) {
+		t.Parallel()
+		page, err := os.ReadFile("../../docs/workloads.md")
+		require.NoError(t, err)
+		createInChild(t, l, strings.TrimPrefix(strings.Split(string(page), "```")[1], "yaml"))
+		active(t, l, testenv.ScheduledMachine("ws-job", "10.0.26.1", "java"))
+		bindNextPod(t, l, "render-", "ws-job")
+		require.NoError(t, annotate(t, l, "ws-job", "ws-job", request...))
+
+		replacement := bindNextPod(t, l, "render-", "server")
+		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, replacement, mergePatch(`{"status":{"phase":"Succeeded"}}`)))
+		job := &batchv1.Job{}
+		require.Eventually(t, func() bool {
+			return l.ChildAdmin.Get(ctx, client.ObjectKey{Namespace: "default", Name: "render"}, job) == nil && job.Status.CompletionTime != nil
+		}, waitTimeout, poll)
+		require.Zero(t, job.Status.Failed)
+	})
+
+	t.Run("a volume moves with its StatefulSet", func(t *testing.T) {
+		t.Parallel()
+		createInChild(t, l, statefulSet)
+		active(t, l, testenv.ScheduledMachine("ws-db", "10.0.26.2", "java"))
+		require.NoError(t, annotate(t, l, "ws-db", "ws-db", "volumes.kubernetes.io/controller-managed-attach-detach=true"))
+		bindNextPod(t, l, "db-", "ws-db")
+		attachOnlyTo(t, l, "ws-db")
+		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-db"}}
+		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, node, mergePatch(`{"status":{"volumesInUse":["kubernetes.io/csi/example.test^disk"]}}`)))
+
+		require.NoError(t, annotate(t, l, "ws-db", "ws-db", request...))
+		began := time.Now()
+		require.Eventually(t, func() bool { return len(podsOf(t, l, "ws-db")) == 0 }, waitTimeout, poll)
+		err := l.ChildAdmin.Status().Patch(ctx, node, mergePatch(`{"status":{"volumesInUse":null}}`))
+		require.NoError(t, err, "the kubelet needs its Node to report the unmount")
+		bindNextPod(t, l, "db-", "server")
+		attachOnlyTo(t, l, "server") // a blocked volume would need six minutes
+		t.Logf("attached elsewhere %s after the request", time.Since(began))
+	})
+}
+
+func createInChild(t *testing.T, l *testenv.Environment, manifests string) {
+	t.Helper()
+	for manifest := range strings.SplitSeq(manifests, "---") {
+		object := &unstructured.Unstructured{}
+		require.NoError(t, yaml.Unmarshal([]byte(manifest), object))
+		require.NoError(t, client.NewNamespacedClient(l.ChildAdmin, "default").Create(t.Context(), object))
+	}
+}
+
+// bindNextPod waits for a pod without a Node whose name has the prefix, and binds it.
+func bindNextPod(t *testing.T, l *testenv.Environment, prefix, node string) (pod *corev1.Pod) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		return slices.ContainsFunc(podsOf(t, l, ""), func(p corev1.Pod) bool { pod = &p; return strings.HasPrefix(p.Name, prefix) })
+	}, waitTimeout, poll, "no new pod %s for Node %s", prefix, node)
+	require.NoError(t, l.ChildAdmin.SubResource("binding").Create(t.Context(), pod, &corev1.Binding{Target: corev1.ObjectReference{Name: node}}))
+	return pod
+}
+
+// attachOnlyTo confirms the attachment to a Node when there is no other one, and waits until the
+// Node has the volume.
+func attachOnlyTo(t *testing.T, l *testenv.Environment, node string) {
+	t.Helper()
+	var all storagev1.VolumeAttachmentList
+	require.Eventually(t, func() bool {
+		return l.ChildAdmin.List(t.Context(), &all) == nil && len(all.Items) == 1 && all.Items[0].Spec.NodeName == node
+	}, waitTimeout, poll, "the volume does not move to Node %s", node)
+	require.NoError(t, l.ChildAdmin.Status().Patch(t.Context(), &all.Items[0], mergePatch(`{"status":{"attached":true}}`)))
+	require.Eventually(t, func() bool { return len(childNode(t, l, node).Status.VolumesAttached) == 1 }, waitTimeout, poll)
+}
