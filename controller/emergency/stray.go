@@ -29,8 +29,8 @@ const restoreDelay = 5 * time.Minute
 
 // deleteStrayNode deletes a Node that has no Machine. Its host was off while the Machine was
 // deleted, kept its credential, and registered again at boot; or the Machine is missing from a
-// restored backup. Otherwise pods would run on the owner's workstation
-// outside the schedule and without an agent.
+// restored backup. Otherwise pods would run on the owner's workstation outside the schedule and
+// without an agent.
 func (r *Reconciler) deleteStrayNode(ctx context.Context, s *scope) (ctrl.Result, error) {
 	if s.child == nil {
 		return ctrl.Result{}, nil
@@ -47,7 +47,7 @@ func (r *Reconciler) deleteStrayNode(ctx context.Context, s *scope) (ctrl.Result
 	} else if !stray {
 		return ctrl.Result{RequeueAfter: strayInterval}, nil
 	}
-	if err := freeNode(ctx, s.child, node); err != nil || drain.IsSilent(node) {
+	if err := freeNode(ctx, s.child, node); err != nil || drain.IsSilent(node) || node.DeletionTimestamp != nil {
 		return ctrl.Result{}, err
 	}
 	hostprobe.SetNotClean(s.sm, v1alpha1.ReasonKubeletRuns, "The host had a Node without a Machine, which was deleted", r.Now())
@@ -96,6 +96,9 @@ func hadMachine(status *v1alpha1.ScheduledMachineStatus) bool {
 func (r *Reconciler) isStray(ctx context.Context, s *scope, node *corev1.Node) (bool, error) {
 	if !hadMachine(&s.sm.Status) && r.Now().Sub(s.sm.CreationTimestamp.Time) < restoreDelay {
 		return false, nil
+	}
+	if uid, err := s.nodeUID(ctx, node.Name); uid != node.UID {
+		return false, err // the informer cache lags behind an ordinary removal
 	}
 	return r.isAbandoned(ctx, childcluster.Key(s.sm), node)
 }

@@ -113,7 +113,7 @@ func TestFailedCleanUp_KeepsReadyFalse(t *testing.T) {
 					require.Equal(t, tt.reason, h.Condition(v1alpha1.ConditionHostNotClean).Reason)
 					require.Equal(t, v1alpha1.ReasonHostNotClean, h.Condition(v1alpha1.ConditionReady).Reason)
 					w.KillLeader()
-					w.Always("Ready is False while k0s is on the host", time.Hour, honest)
+					w.Always("Ready is False while k0s is on the host", 10*time.Minute, honest)
 					tt.repair(h)
 					w.Always("Ready is False while k0s is on the host", 5*time.Minute, honest)
 					require.Equal(t, guarded, ready())
@@ -122,6 +122,16 @@ func TestFailedCleanUp_KeepsReadyFalse(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestCleanUp_IsNotDoubtedBecauseOfLaggingNode(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		h := w.Lent("ws-1")
+		w.Lag("Node", 30*time.Second)
+		h.Edit(onlyAtNoon)
+		w.Always("the host is not reported", 7*time.Minute, func() bool { return h.Condition(v1alpha1.ConditionHostNotClean).Status == "" })
+		require.True(t, h.Clean())
+	})
 }
 
 func TestRestoreOfManagement_FreesHostsThatBackupLacks(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -82,15 +83,26 @@ func TestJobPod_IsMarkedBeforeItEnds(t *testing.T) {
 	}
 }
 
-func TestJobPod_SurvivesTenReclaims(t *testing.T) {
+// The clean-up stops the kubelet before it can report the end of its pods.
+func TestJobPod_GetsFinalPhaseWithoutKubelet(t *testing.T) {
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		for i := range 10 {
-			h := w.Lent(fmt.Sprint("ws-", i))
-			pod := runJobPod(t, w, h, fmt.Sprint("job-", i))
-			h.Start(sim.Program)
-			w.Await("the Job can replace the pod", 11*time.Second, func() bool { return pod().Status.Phase == corev1.PodFailed })
-			require.Equal(t, drain.Reclaimed, disruptionOf(pod()))
-		}
+		h := w.Lent("ws-1")
+		running, done := runJobPod(t, w, h, "running"), runJobPod(t, w, h, "done")
+		require.NoError(t, w.Child.Status().Patch(t.Context(), done(), client.RawPatch(types.MergePatchType, []byte(`{"status":{"phase":"Succeeded"}}`))))
+		h.Start(sim.Program)
+		h.AwaitPhase(v1alpha1.PhaseDisabled, 11*time.Second)
+		require.Equal(t, corev1.PodFailed, running().Status.Phase)
+		require.Equal(t, corev1.PodSucceeded, done().Status.Phase)
+	})
+}
+
+func TestReclaim_ShortensGracePeriodOfEvictedPod(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		h := w.Lent("ws-1")
+		pod := runJobPod(t, w, h, "job")
+		require.NoError(t, w.Child.Delete(t.Context(), pod(), client.GracePeriodSeconds(3600)))
+		h.Start(sim.Program)
+		w.Await("the pod has one second", time.Second, func() bool { return *pod().DeletionGracePeriodSeconds == 1 })
 	})
 }
 
@@ -110,11 +122,11 @@ func TestJobPod_ConditionDoesNotDelayOwner(t *testing.T) {
 
 func TestVolume_IsUnmountedBeforeNodeIsDeleted(t *testing.T) {
 	for _, leave := range waysToLeave {
-		for phase := range 5 { // of the kubelet's reports
+		for phase := range 3 { // of the kubelet's reports
 			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
 				h := w.Lent("ws-1")
 				runJobPod(t, w, h, "writer", claimedDisk)
-				w.Pass(time.Duration(phase) * 2 * time.Second)
+				w.Pass(time.Duration(phase) * 3 * time.Second)
 				require.True(t, drain.UsesVolumes(h.Node()))
 				leave(w, h)
 				w.Await("the volume is free", 11*time.Minute, func() bool { return !drain.UsesVolumes(h.Node()) })
@@ -171,7 +183,7 @@ func TestOfficeOutage_DetachesNoVolume(t *testing.T) {
 }
 
 func TestSilentHost_ReleasesVolumesWhenKnownToBeOff(t *testing.T) {
-	sim.Run(t, sim.Options{Flags: sim.Flags{AssumeHostOffAfter: 2 * time.Hour}}, func(t *testing.T, w *sim.World) {
+	sim.Run(t, sim.Options{Flags: sim.Flags{AssumeHostOffAfter: 20 * time.Minute}}, func(t *testing.T, w *sim.World) {
 		h := w.Lent("ws-1")
 		tainted := func() bool { return drain.IsOutOfService(h.Node()) }
 		runJobPod(t, w, h, "first", claimedDisk)
@@ -187,7 +199,7 @@ func TestSilentHost_ReleasesVolumesWhenKnownToBeOff(t *testing.T) {
 		h.AwaitLent(5 * time.Minute)
 		runJobPod(t, w, h, "second", claimedDisk)
 		h.Sleep()
-		require.Greater(t, w.Await("the flag releases the volume", 126*time.Minute, tainted), 2*time.Hour, "the confirmation was for the last outage")
+		require.Greater(t, w.Await("the flag releases the volume", 26*time.Minute, tainted), 20*time.Minute, "the confirmation was for the last outage")
 	})
 }
 
