@@ -149,6 +149,16 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 		fivespot_child_clusters{state="connected"} 3
 		fivespot_child_clusters{state="lost"} 1
 	`)
+	machines[2] = metrics.MachineOf(&v1alpha1.ScheduledMachineStatus{Conditions: []metav1.Condition{
+		{Type: v1alpha1.ConditionHostNotClean, Reason: v1alpha1.ReasonKubeletRuns},
+	}})
+	expect(t, registry, "fivespot_hosts_not_clean", `
+		# HELP fivespot_hosts_not_clean Hosts that may still run the cluster's software after their removal, by reason.
+		# TYPE fivespot_hosts_not_clean gauge
+		fivespot_hosts_not_clean{reason="HostCleansUp"} 0
+		fivespot_hosts_not_clean{reason="HostSilent"} 0
+		fivespot_hosts_not_clean{reason="KubeletRuns"} 1
+	`)
 	machines = machines[1:]
 	expect(t, registry, "fivespot_scheduledmachines", `
 		# HELP fivespot_scheduledmachines ScheduledMachines by phase, and by whether their schedule is open.
