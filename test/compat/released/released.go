@@ -1,0 +1,85 @@
+// Package released provides the sources of the released versions to tests.
+package released
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Commits returns the released commits, oldest first.
+func Commits() []string { return []string{"1a674e5", "e7c6a12"} }
+
+// Tree is a directory with the sources of one version.
+type Tree string
+
+// Current returns the working tree.
+func Current(t *testing.T) Tree {
+	t.Helper()
+	return Tree(filepath.Dir(Tree(".").Run(t, "go", "env", "GOMOD")))
+}
+
+// Checkout returns the sources of a commit, with the dependencies of the working tree, so that only
+// its own packages have to be compiled. Without the commit, it skips the test, or fails it in CI.
+func Checkout(t *testing.T, commit string) Tree {
+	t.Helper()
+	current, tree := Current(t), Tree(t.TempDir())
+	if out, err := current.Command(t, "git", "archive", "--output="+tree.Path("source.tar"), commit).CombinedOutput(); err != nil {
+		stop := t.Skipf
+		if os.Getenv("CI") != "" {
+			stop = t.Fatalf
+		}
+		stop("commit %s is not in this clone (%s): run `git fetch --unshallow`", commit, bytes.TrimSpace(out))
+	}
+	tree.Run(t, "tar", "--extract", "--file=source.tar")
+	edit := []string{"mod", "edit"}
+	for _, m := range regexp.MustCompile(`(?m)^\t(\S+) (v\S+)`).FindAllStringSubmatch(current.Read(t, "go.mod"), -1) {
+		edit = append(edit, "-require="+m[1]+"@"+m[2])
+	}
+	tree.Run(t, "go", edit...)
+	require.NoError(t, os.WriteFile(tree.Path("go.sum"), []byte(tree.Read(t, "go.sum")+current.Read(t, "go.sum")), 0o644))
+	return tree
+}
+
+// Path returns the absolute path of a file.
+func (tree Tree) Path(file string) string { return filepath.Join(string(tree), file) }
+
+// Read returns the content of a file.
+func (tree Tree) Read(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(tree.Path(file))
+	require.NoError(t, err)
+	return string(text)
+}
+
+// Command returns a command that runs in the tree.
+func (tree Tree) Command(t *testing.T, program string, args ...string) *exec.Cmd {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir = string(tree)
+	return cmd
+}
+
+// Run returns the standard output of a command that has to succeed.
+func (tree Tree) Run(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	var stderr bytes.Buffer
+	cmd := tree.Command(t, program, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	require.NoError(t, err, "%s: %s", cmd, &stderr)
+	return string(bytes.TrimSpace(out))
+}
+
+// Build compiles the main package in a directory, and returns the path of the program.
+func (tree Tree) Build(t *testing.T, directory string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), filepath.Base(directory))
+	tree.Run(t, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "./"+directory)
+	return program
+}
