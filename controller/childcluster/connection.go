@@ -77,6 +77,7 @@ func restMapper() meta.RESTMapper {
 	mapper := meta.NewDefaultRESTMapper(nil)
 	for kind, scope := range map[string]meta.RESTScope{
 		"Node": meta.RESTScopeRoot, "Namespace": meta.RESTScopeRoot, "Pod": meta.RESTScopeNamespace, "ConfigMap": meta.RESTScopeNamespace,
+		"Secret": meta.RESTScopeNamespace,
 	} {
 		mapper.Add(corev1.SchemeGroupVersion.WithKind(kind), scope)
 		mapper.Add(corev1.SchemeGroupVersion.WithKind(kind+"List"), scope) // as discovery does

@@ -2,6 +2,7 @@ package manager
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -25,6 +26,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/controller/jointoken"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/controller/setup"
@@ -106,7 +108,7 @@ func newManager(ctx context.Context, cluster *rest.Config, o Options) (ctrl.Mana
 			DefaultNamespaces: watched(o.Namespace),
 			DefaultTransform:  cache.TransformStripManagedFields(), // unused, and half the size of an object
 			ByObject: map[client.Object]cache.ByObject{
-				&corev1.Secret{}: {Field: fields.OneTermEqualSelector("type", childcluster.SecretType), Transform: childcluster.StripSecret},
+				&corev1.Secret{}: {Field: fields.OneTermEqualSelector("type", childcluster.SecretType), Transform: jointoken.StripSecret},
 			},
 		},
 		Client: client.Options{Cache: &client.CacheOptions{Unstructured: true}},
@@ -169,12 +171,18 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 			}
 		},
 	}
-	for _, c := range []setup.Controller{emergencies.Controller(), emergencies.NodesController(), machines.Controller(), agents.Controller(), connections.Controller()} {
+	tokens := &jointoken.Reconciler{Client: mgr.GetClient(), Children: children, Version: version, Now: time.Now}
+	return errors.Join(addHealth(mgr, version, counted), addAll(mgr,
+		emergencies.Controller(), emergencies.NodesController(), machines.Controller(), agents.Controller(), connections.Controller(), tokens.Controller()))
+}
+
+func addAll(mgr ctrl.Manager, controllers ...setup.Controller) error {
+	for _, c := range controllers {
 		if err := c.AddTo(mgr); err != nil {
 			return fmt.Errorf("setting up the controller %s: %w", c.Name, err)
 		}
 	}
-	return addHealth(mgr, version, counted)
+	return nil
 }
 
 func hostsOf(mgr ctrl.Manager, o Options) hostprobe.Hosts {
