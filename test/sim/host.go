@@ -33,6 +33,7 @@ const (
 	NoLogin        Defect = "the SSH port answers, but the login fails"
 	NoAgentImage   Defect = "the agent's image cannot be pulled"
 	AgentDead      Defect = "the agent does not run"
+	TokenExpired   Defect = "a join comes with a token that has expired"
 	NoRegistration Defect = "the kubelet cannot register its Node"
 	NotReady       Defect = "the kubelet reports NotReady"
 	PodsStuck      Defect = "the kubelet does not end pods"

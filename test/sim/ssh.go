@@ -136,7 +136,7 @@ func (k *k0smotron) install(h *Host, machine, config *unstructured.Unstructured)
 	h.Note("k0smotron: k0s installed and started")
 	h.k0s = &k0s{
 		h: h, machine: name, config: config, providerID: "remote-machine://" + h.address + ":22",
-		credential: time.Since(machine.GetCreationTimestamp().Time) < tokenLife, mounts: map[types.UID]string{},
+		credential: time.Since(machine.GetCreationTimestamp().Time) < tokenLife && !h.has(TokenExpired), mounts: map[types.UID]string{},
 	}
 	if installsGuard(config) && !h.has(NoGuard) {
 		h.k0s.guard = &guard{}
