@@ -92,7 +92,7 @@ func DropFinalizers(object *unstructured.Unstructured) string {
 // BootstrapOf returns the bootstrap object to read: the one that the Machine refers to or, if
 // machine is nil, the one of the template.
 func BootstrapOf(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	object, err := Bootstrap(sm)
+	object, err := toRead(sm, sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
 	if err == nil && machine != nil {
 		referTo(object, BootstrapName(machine), BootstrapKind(machine))
 	}
@@ -101,11 +101,23 @@ func BootstrapOf(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructur
 
 // InfrastructureOf returns the infrastructure object to read, in the same way.
 func InfrastructureOf(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	object, err := Infrastructure(sm)
+	object, err := toRead(sm, sm.Spec.InfrastructureSpec, "spec.infrastructureSpec")
 	if err == nil && machine != nil {
 		referTo(object, InfrastructureName(machine), InfrastructureKind(machine))
 	}
 	return object, err
+}
+
+// toRead returns an object with the template's spec. It has neither the hash nor the host's scripts,
+// which are too costly to build in every reconcile.
+func toRead(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, path string) (*unstructured.Unstructured, error) {
+	spec, err := specOf(template, path)
+	if err != nil {
+		return nil, err
+	}
+	object := newObject(sm, schema.FromAPIVersionAndKind(template.APIVersion, template.Kind))
+	object.Object["spec"] = spec
+	return object, nil
 }
 
 // referTo sets the name and kind of a Machine's reference on an object. The kind in the spec may
