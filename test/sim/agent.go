@@ -14,7 +14,7 @@ import (
 // agent is the node agent with its installer.
 type agent struct {
 	h *Host
-	// installed stays true when the installer's pod is killed before it can uninstall.
+	// installed stays true until the product's clean-up runs.
 	installed bool
 	// armed is true while the start of a program of entries makes a request.
 	armed   bool

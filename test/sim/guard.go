@@ -2,51 +2,58 @@ package sim
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
+	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 )
 
 // The host's own clean-up, as in controller/hostscripts/guard.sh.
 const (
-	guardInterval = 10 * time.Second
+	guardInterval, guardJoinInterval = 10 * time.Second, 2 * time.Second
 	// guardMisses is how often in a row the Node has to be missing, and guardPatience how often if it
 	// was never seen.
-	guardMisses, guardPatience = 3, 60
+	guardMisses, guardPatience = 3, 300
 )
 
 // guard is 5spot-guard.service: it cleans the host when the kubelet's Node is gone or replaced.
 type guard struct {
 	// node and begun are on the disk: the first Node that it saw, and whether a clean-up has begun.
-	node   types.UID
-	begun  bool
-	misses int
+	node  types.UID
+	begun bool
+	// misses counts the polls in a row without the Node, unreported those at which stranded was true.
+	misses, unreported int
 	// due is the time of the next poll.
 	due time.Time
-}
-
-// installsGuard reports whether the files of a join have the unit.
-func installsGuard(config *unstructured.Unstructured) bool {
-	files, _, _ := unstructured.NestedSlice(config.Object, "spec", "files")
-	return asksHost(config) && strings.Contains(fmt.Sprint(files), "5spot-guard")
 }
 
 // guardAnswered reports whether the host has a guard, and the API server answers it.
 func (h *Host) guardAnswered() bool { return h.online() && h.k0s.guard != nil && !h.w.faults.childAway }
 
+// stranded reports whether the guard finds a listed program that the installed agent cannot report,
+// because it does not run or its credential is rejected.
+func (h *Host) stranded() bool {
+	if !h.On() || h.k0s == nil || h.k0s.guard == nil || !h.agent.installed {
+		return false
+	}
+	rejected := !h.k0s.credential && !h.has(NoNetwork) && !h.w.faults.childAway
+	return (rejected || h.has(AgentDead)) && slices.ContainsFunc(h.agent.entries, h.Runs)
+}
+
 // wakeGuard plans the next poll, unless that would find nothing new.
 func (h *Host) wakeGuard() {
-	if !h.guardAnswered() {
+	if !h.guardAnswered() && !h.stranded() {
 		return
 	}
 	k, g := h.k0s, h.k0s.guard
-	if g.due.After(time.Now()) || h.node != nil && h.node.UID == g.node {
+	if g.due.After(time.Now()) || h.node != nil && h.node.UID == g.node && !h.stranded() && g.unreported == 0 {
 		return
 	}
-	g.due = time.Now().Truncate(guardInterval).Add(guardInterval)
+	interval := guardInterval
+	if g.node == "" {
+		interval = guardJoinInterval
+	}
+	g.due = time.Now().Truncate(interval).Add(interval)
 	h.during(time.Until(g.due), func() {
 		if h.k0s == k && g.poll(h) {
 			k.cleanItself()
@@ -56,7 +63,12 @@ func (h *Host) wakeGuard() {
 
 // poll reports whether the host has to be cleaned.
 func (g *guard) poll(h *Host) bool {
+	if g.unreported++; !h.stranded() {
+		g.unreported = 0
+	}
 	switch {
+	case g.unreported >= guardMisses:
+		return true
 	case !h.guardAnswered():
 		g.misses = 0
 		return false
@@ -94,6 +106,7 @@ func (k *k0s) stop(byProduct bool) {
 	k.running, k.stopped = false, true
 	if byProduct {
 		clear(k.h.containers)
+		k.h.agent.installed = false
 	}
 	if byProduct && k.guard != nil {
 		k.guard.begun = true

@@ -61,15 +61,15 @@ func (c lateRecords) Status() client.SubResourceWriter { return lateStatus{c.Cli
 
 type lateStatus struct{ client.SubResourceWriter }
 
-func (s lateStatus) Update(ctx context.Context, object client.Object, opts ...client.SubResourceUpdateOption) error {
+func (s lateStatus) Patch(ctx context.Context, object client.Object, patch client.Patch, opts ...client.SubResourcePatchOption) error {
 	sm := object.(*v1alpha1.ScheduledMachine)
 	if !sm.Status.Reclaim.Holds() || sm.Status.Reclaim.NodeDeletedAt != nil {
-		return s.SubResourceWriter.Update(ctx, object, opts...)
+		return s.SubResourceWriter.Patch(ctx, object, patch, opts...)
 	}
 	late := sm.DeepCopy()
 	go func() {
 		<-time.After(50 * time.Millisecond)
-		_ = s.SubResourceWriter.Update(context.WithoutCancel(ctx), late)
+		_ = s.SubResourceWriter.Patch(context.WithoutCancel(ctx), late, patch)
 	}()
 	return nil
 }

@@ -138,7 +138,7 @@ func (k *k0smotron) install(h *Host, machine, config *unstructured.Unstructured)
 		h: h, machine: name, config: config, providerID: "remote-machine://" + h.address + ":22",
 		credential: time.Since(machine.GetCreationTimestamp().Time) < tokenLife && !h.has(TokenExpired), mounts: map[types.UID]string{},
 	}
-	if installsGuard(config) && !h.has(NoGuard) {
+	if asksHost(config) && !h.has(NoGuard) {
 		h.k0s.guard = &guard{}
 	}
 	if h.nodeName = name; flag(config, "spec", "useSystemHostname") {

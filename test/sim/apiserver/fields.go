@@ -50,18 +50,18 @@ func field(object client.Object, name string) any {
 	return value.Interface()
 }
 
-// copyField sets the field Spec or Status of an object to a copy of that of from.
+// copyField sets the field Spec or Status of an object to that of from, and shares it.
 func copyField(into, from client.Object, name string) {
 	if u, ok := into.(*unstructured.Unstructured); ok {
 		key := strings.ToLower(name)
 		delete(u.Object, key)
 		if value := field(from, name); value != nil {
-			u.Object[key] = runtime.DeepCopyJSONValue(value)
+			u.Object[key] = value
 		}
 		return
 	}
 	if target := reflect.ValueOf(into).Elem().FieldByName(name); target.IsValid() {
-		target.Set(reflect.ValueOf(from.DeepCopyObject()).Elem().FieldByName(name))
+		target.Set(reflect.ValueOf(from).Elem().FieldByName(name))
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	fielderrors "k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
 // Patch merges a patch into an object and returns the object as stored.
@@ -24,7 +26,7 @@ func (s *Server) Patch(kind schema.GroupKind, key types.NamespacedName, how type
 	if err := utiljson.Unmarshal(data, &patch); err != nil {
 		return nil, apierrors.NewBadRequest(err.Error())
 	}
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(current.DeepCopyObject())
+	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(patchable(current, status))
 	if err != nil {
 		return nil, fmt.Errorf("encoding a %T: %w", current, err)
 	}
@@ -54,7 +56,7 @@ func (s *Server) replace(kind schema.GroupKind, current client.Object, content m
 			fielderrors.ErrorList{fielderrors.Invalid(fielderrors.NewPath("metadata", "uid"), next.GetUID(), "field is immutable")})
 	}
 	next.SetResourceVersion(cmp.Or(next.GetResourceVersion(), current.GetResourceVersion()))
-	return s.Update(next, status)
+	return s.update(kind, current, next, status)
 }
 
 // merge applies a JSON merge patch.
@@ -75,4 +77,12 @@ func merge(into, patch map[string]any) {
 			into[key] = value
 		}
 	}
+}
+
+// patchable returns a copy of an object. For a patch of the status it saves converting the spec.
+func patchable(object client.Object, status bool) runtime.Object {
+	if sm, ok := object.(*v1alpha1.ScheduledMachine); ok && status {
+		return &v1alpha1.ScheduledMachine{ObjectMeta: sm.ObjectMeta, Status: sm.Status}
+	}
+	return object.DeepCopyObject()
 }

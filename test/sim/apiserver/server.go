@@ -101,14 +101,15 @@ func (s *Server) Update(object client.Object, status bool) (client.Object, error
 	if current == nil {
 		return nil, notFound(kind, object.GetName())
 	}
-	if err := s.comparable(kind, current, object); err != nil {
-		return nil, err
-	}
-	if err := validate(kind, current, object); err != nil {
-		return nil, err
-	}
 	wanted, err := s.normalize(object)
 	if err != nil {
+		return nil, err
+	}
+	return s.update(kind, current, wanted, status)
+}
+
+func (s *Server) update(kind schema.GroupKind, current, wanted client.Object, status bool) (client.Object, error) {
+	if err := cmp.Or(s.comparable(kind, current, wanted), validate(kind, current, wanted)); err != nil {
 		return nil, err
 	}
 	next := wanted

@@ -118,7 +118,7 @@ const (
 	// longestWait is how often the product reconciles a machine of which nothing is due.
 	longestWait = 5 * time.Minute
 	// longestSkip bounds the time in which polls are skipped.
-	longestSkip = time.Hour
+	longestSkip = 12 * time.Hour
 )
 
 // findsNothing reports whether polls can be skipped until Resume is called. They are most of what a
