@@ -59,7 +59,7 @@ func (l *Link) connect() (*Client, error) {
 }
 
 func (l *Link) credential() (Credential, error) {
-	return LoadCredential(l.opts.Kubeconfigs, l.opts.NodeName, l.opts.Clock.Now())
+	return LoadCredential(withDataDir(l.opts.Kubeconfigs, k0sUnit), l.opts.NodeName, l.opts.Clock.Now())
 }
 
 // outdated reports whether the credential on disk differs from the one in use. A certificate that
