@@ -89,6 +89,8 @@ type Reclaimer struct {
 	record   *watch.Record
 	changing bool
 	status   string
+	// renewedAt is the time in the state annotation of an armed agent.
+	renewedAt time.Time
 
 	requests *attempts
 	states   *attempts

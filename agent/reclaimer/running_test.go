@@ -2,6 +2,7 @@ package reclaimer
 
 import (
 	"fmt"
+	"regexp"
 	"testing"
 	"time"
 
@@ -23,17 +24,21 @@ func stateWith(c config.Snapshot, more string) string {
 	return fmt.Sprintf(`{"state":"armed","mode":"proc-connector","rung":"proc-connector","configHash":%q,"version":"v1"%s}`, c.Config.Hash(), more)
 }
 
+func (a *agent) stateWithoutTime() string {
+	return regexp.MustCompile(`,"renewedAt":"[^"]*"`).ReplaceAllString(a.annotation(reclaim.AnnotationAgentState), "")
+}
+
 func TestReclaimer_ReportsRunningProgramsOfANewEntry(t *testing.T) {
 	a := armed(t)
 	a.records <- javaRecord
 	a.config <- bothConfig
 	a.turn()
 	require.Equal(t, &javaRecord, a.changedFrom())
-	require.JSONEq(t, stateWith(javaConfig, ""), a.annotation(reclaim.AnnotationAgentState), "not before it is known what runs")
+	require.JSONEq(t, stateWith(javaConfig, ""), a.stateWithoutTime(), "not before it is known what runs")
 
 	a.records <- ideaRunning
 	want := stateWith(bothConfig, `,"alreadyRunning":["idea"]`)
-	require.Eventually(t, func() bool { return a.annotation(reclaim.AnnotationAgentState) == want }, waitTimeout, time.Millisecond)
+	require.Eventually(t, func() bool { return a.stateWithoutTime() == want }, waitTimeout, time.Millisecond)
 	require.Empty(t, a.requests())
 	require.Contains(t, a.status(), `already running, counts from its next start: ["idea"]`)
 	require.Contains(t, a.logged(), "entries=[idea]")
@@ -41,7 +46,7 @@ func TestReclaimer_ReportsRunningProgramsOfANewEntry(t *testing.T) {
 
 	a.records <- watch.Record{Config: bothConfig.Config}
 	want = stateWith(bothConfig, "")
-	require.Eventually(t, func() bool { return a.annotation(reclaim.AnnotationAgentState) == want }, waitTimeout, time.Millisecond)
+	require.Eventually(t, func() bool { return a.stateWithoutTime() == want }, waitTimeout, time.Millisecond)
 }
 
 func TestReclaimer_ContinuesFromTheRecordAfterARestart(t *testing.T) {

@@ -14,10 +14,10 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
-// stateBackoff is the backoff for the state annotation. It is not urgent, and an admission policy
-// may never allow it.
+// stateBackoff is the backoff for the state annotation. An admission policy may never allow it,
+// but after an outage it has to be written well within reclaim.RenewTimeout.
 func stateBackoff() wait.Backoff {
-	return wait.Backoff{Duration: time.Second, Factor: 2, Jitter: 0.25, Steps: math.MaxInt, Cap: time.Minute}
+	return wait.Backoff{Duration: time.Second, Factor: 2, Jitter: 0.25, Steps: math.MaxInt, Cap: 20 * time.Second}
 }
 
 // request writes the pending request once the Node is known.
@@ -52,6 +52,7 @@ func (r *Reclaimer) announce(ctx context.Context) {
 	if r.view.Standing != node.Present || r.current.State == Requesting || !r.started() || r.current.State == Armed && r.changing {
 		return
 	}
+	r.renew()
 	text := r.stateText(r.current.State)
 	there := r.view.Node.Annotations[reclaim.AnnotationAgentState]
 	if there == text || r.current.State == Standby && there == "" { // the annotation was removed when the Node was opted out
@@ -61,6 +62,15 @@ func (r *Reclaimer) announce(ctx context.Context) {
 	r.states.start(ctx, func(ctx context.Context) (node.Node, error) {
 		return r.opts.Node.Annotate(ctx, read, map[string]string{reclaim.AnnotationAgentState: text})
 	})
+}
+
+// renew advances the time in the state annotation. The write shows the controller that the agent
+// could store a request: its loop runs, and its credential works. The observer's beats trigger it.
+// It uses the wall clock, because the monotonic one stops while the host sleeps.
+func (r *Reclaimer) renew() {
+	if now := r.opts.Clock.Now().Round(0); now.Sub(r.renewedAt).Abs() >= reclaim.RenewInterval {
+		r.renewedAt = now
+	}
 }
 
 // onStated handles the result of writing the state annotation. A conflict is normal: the watch
@@ -110,6 +120,7 @@ func (r *Reclaimer) stateText(s State) string {
 	}
 	if s == Armed {
 		state.AlreadyRunning = reclaim.ShortEntries(r.alreadyRunning())
+		state.RenewedAt = r.renewedAt.UTC().Format(time.RFC3339)
 	}
 	text, _ := json.Marshal(state) // marshalling strings cannot fail
 	return string(text)

@@ -1,0 +1,32 @@
+package reclaimer
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/agent/config"
+	"5spot.finos.org/node-reclaim/api/reclaim"
+)
+
+func TestState_IsRenewedOnlyWhileArmed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		writesIn := func(d time.Duration) int {
+			synctest.Wait()
+			before := len(a.patches)
+			for range d / time.Second {
+				<-time.After(time.Second)
+				a.turn()
+			}
+			synctest.Wait()
+			return len(a.patches) - before
+		}
+		require.Equal(t, 10, writesIn(10*reclaim.RenewInterval))
+		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), time.Now().UTC().Format(time.RFC3339))
+		a.config <- config.Snapshot{}
+		require.Zero(t, writesIn(10*reclaim.RenewInterval))
+	})
+}
