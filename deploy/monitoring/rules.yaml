@@ -1,4 +1,7 @@
 # Alerts for the Prometheus operator. docs/on-call.md has the steps for each alert.
+#
+# Each installation of the controller has its own namespace, and gets its own alerts. A pod counts
+# once, even if it is scraped through two Services.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -9,38 +12,79 @@ spec:
     - name: 5spot-controller
       rules:
         - alert: FiveSpotNoLeader
-          # Without "or vector(0)" the alert would be silent when no controller is scraped at all.
-          expr: (sum(fivespot_leader) or vector(0)) != 1
+          # The other terms are 0 for an installation whose pods are down or gone, and if none is scraped.
+          expr: >-
+            (sum by (cluster, namespace) (max by (cluster, namespace, pod, instance) (fivespot_leader))
+            or 0 * max by (cluster, namespace) (up{job=~"5spot-controller.*"})
+            or 0 * max by (cluster, namespace) (max_over_time(fivespot_leader[1d]))
+            or on () vector(0)) != 1
           for: 30s
           labels: {severity: critical}
           annotations:
             summary: "{{ $value }} 5-Spot controllers are leader instead of one"
-            description: "Workstations whose owners need them may stay in their clusters. Check `kubectl -n 5spot-system get pods,lease`."
+            description: "Workstations whose owners need them may stay in their clusters. Check the pods and the Lease in the controller's namespace."
+            runbook_url: docs/on-call.md#fivespotnoleader
+        - alert: FiveSpotRequestWaiting
+          expr: max by (cluster, namespace) (fivespot_reclaim_requests_waiting) > 0
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ $value }} owners have waited for their workstations for more than 10 s"
+            description: "Pods run beside their programs. Condition ReclaimWaiting of the ScheduledMachines has the cause."
+            runbook_url: docs/on-call.md#fivespotrequestwaiting
+        - alert: FiveSpotHostNotClean
+          # The other reasons are normal for a host that is switched off.
+          expr: max by (cluster, namespace) (fivespot_hosts_not_clean{reason="KubeletRuns"}) > 0
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            summary: "k0s still runs on {{ $value }} workstations that have left their cluster"
+            description: "Condition HostNotClean of their ScheduledMachines has the next step."
+            runbook_url: docs/on-call.md#fivespothostnotclean
+        - alert: FiveSpotAgentNotArmed
+          expr: max by (cluster, namespace) (fivespot_unarmed_nodes) > 0
+          for: 1m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $value }} Nodes have no armed agent"
+            description: "They take no new pods, and their owners cannot reclaim them. Condition AgentReady of their ScheduledMachines has the cause."
+            runbook_url: docs/on-call.md#fivespotagentnotarmed
+        - alert: FiveSpotMachineReplaced
+          expr: max by (cluster, namespace) (fivespot_broken_machines) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $value }} machines were replaced and do not work yet"
+            description: "Condition Replacement of their ScheduledMachines has the cause and the time of the next attempt."
+            runbook_url: docs/on-call.md#fivespotmachinereplaced
         - alert: FiveSpotSlowRemoval
           expr: >-
-            histogram_quantile(0.99, sum by (le)
-            (rate(fivespot_removal_step_seconds_bucket{cause="request",step="node_deleted"}[1h]))) > 5
+            histogram_quantile(0.99, sum by (cluster, namespace, le) (max by (cluster, namespace, pod, instance, le)
+            (rate(fivespot_removal_step_seconds_bucket{cause="request",step="node_deleted"}[1h])))) > 5
           labels: {severity: warning}
           annotations:
             summary: "Workstations take {{ $value | humanizeDuration }} to leave their cluster after a request"
             description: "The Node should be gone within a second. Compare the steps in the dashboard, and the child clusters' API servers."
+            runbook_url: docs/on-call.md#fivespotslowremoval
         - alert: FiveSpotChildClusterLost
-          expr: max(fivespot_child_clusters{state="lost"}) > 0
+          expr: max by (cluster, namespace) (fivespot_child_clusters{state="lost"}) > 0
           for: 5m
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} child clusters are not connected"
             description: "Removal requests of their Nodes are not observed. Condition ChildClusterReachable of their ScheduledMachines has the error."
+            runbook_url: docs/on-call.md#fivespotchildclusterlost
         - alert: FiveSpotRemovalsSuspended
-          expr: max(fivespot_eject_suspended) == 1
+          expr: max by (cluster, namespace) (fivespot_eject_suspended) == 1
           for: 15m
           labels: {severity: warning}
           annotations:
             summary: "Removals that Nodes request are suspended"
             description: "Remove the variable FIVESPOT_SUSPEND_EJECT from deployment 5spot-controller when killIfCommands are correct."
+            runbook_url: docs/on-call.md#fivespotremovalssuspended
         - alert: FiveSpotPermissionDenied
-          expr: sum(increase(fivespot_errors_total{kind="permission"}[15m])) > 0
+          expr: max by (cluster, namespace) (increase(fivespot_errors_total{kind="permission"}[15m])) > 0
           labels: {severity: warning}
           annotations:
             summary: "An API server denies the 5-Spot controller a permission"
             description: "A role or a kubeconfig was changed. The controller's log names the object and the verb."
+            runbook_url: docs/on-call.md#fivespotpermissiondenied

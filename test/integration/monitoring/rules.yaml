@@ -71,3 +71,48 @@ tests:
           - {labels: '{alertname="FiveSpotPermissionDenied"}', value: 1}
           - {labels: '{alertname="FiveSpotRemovalsSuspended"}', value: 1}
           - {labels: '{alertname="FiveSpotSlowRemoval"}', value: 1}
+
+  - name: each installation needs one leader, however often its pods are scraped
+    interval: 15s
+    input_series:
+      - {series: 'fivespot_leader{namespace="a",pod="a1",job="new"}', values: 1x240}
+      - {series: 'fivespot_leader{namespace="a",pod="a1",job="old"}', values: 1x240}
+      - {series: 'fivespot_leader{namespace="a",pod="a2",job="new"}', values: 0x240}
+      - {series: 'fivespot_leader{namespace="gone",pod="b1",job="new"}', values: 1x40 stale}
+      - {series: 'up{namespace="down",pod="c1",job="5spot-controller"}', values: _x40 0x200}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: count by (namespace) (ALERTS{alertstate="firing",alertname="FiveSpotNoLeader"})
+        eval_time: 1h
+        exp_samples: [{labels: '{namespace="gone"}', value: 1}, {labels: '{namespace="down"}', value: 1}]
+
+  - name: an owner without protection is one alert of the installation
+    interval: 1m
+    input_series:
+      - {series: 'fivespot_leader{namespace="a"}', values: 1x20}
+      - {series: 'fivespot_reclaim_requests_waiting{namespace="a",job="new"}', values: 2x20}
+      - {series: 'fivespot_reclaim_requests_waiting{namespace="a",job="old"}', values: 2x20}
+      - {series: 'fivespot_unarmed_nodes{namespace="a",pod="a1"}', values: 1x20}
+      - {series: 'fivespot_unarmed_nodes{namespace="a",pod="a2"}', values: 1x20}
+      - {series: 'fivespot_hosts_not_clean{namespace="a",reason="KubeletRuns"}', values: 1x20}
+      - {series: 'fivespot_broken_machines{namespace="a"}', values: 1x20}
+      # A host that is off, and a replacement that helps.
+      - {series: 'fivespot_hosts_not_clean{namespace="b",reason="HostSilent"}', values: 9x20}
+      - {series: 'fivespot_broken_machines{namespace="b"}', values: 0x10 1x7 0x2}
+    alert_rule_test:
+      - alertname: FiveSpotRequestWaiting
+        eval_time: 0s
+        exp_alerts:
+          - exp_labels: {namespace: a, severity: critical}
+            exp_annotations:
+              summary: 2 owners have waited for their workstations for more than 10 s
+              description: Pods run beside their programs. Condition ReclaimWaiting of the ScheduledMachines has the cause.
+              runbook_url: docs/on-call.md#fivespotrequestwaiting
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="FiveSpotRequestWaiting"}', value: 1}
+          - {labels: '{alertname="FiveSpotAgentNotArmed"}', value: 1}
+          - {labels: '{alertname="FiveSpotHostNotClean"}', value: 1}
+          - {labels: '{alertname="FiveSpotMachineReplaced"}', value: 1}
