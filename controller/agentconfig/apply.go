@@ -41,7 +41,7 @@ func (o *observed) apply(ctx context.Context, to *childcluster.Connection, machi
 	limit, cancel := context.WithTimeout(ctx, applyLimit)
 	defer cancel()
 	var errs []error
-	for _, sequence := range o.plan(machines) {
+	for _, sequence := range append(planTaints(machines), o.plan(machines)...) {
 		if limit.Err() != nil {
 			return true, errors.Join(errs...)
 		}
@@ -53,7 +53,9 @@ func (o *observed) apply(ctx context.Context, to *childcluster.Connection, machi
 		if err == nil {
 			continue
 		}
-		o.failed[a.node] = failure{a, err}
+		if _, earlier := o.failed[a.node]; !earlier {
+			o.failed[a.node] = failure{a, err}
+		}
 		errs = append(errs, fmt.Errorf("%s %s: %w", a.verb, a.node, err))
 		if errors.Is(childcluster.Explain(err), childcluster.ErrNotAnswering) {
 			break
@@ -79,10 +81,12 @@ func (a action) run(ctx context.Context, c client.Client, ownerID string) error 
 		return a.applyNamespace(ctx, c)
 	case applyConfig:
 		return a.applyConfigMap(ctx, c, ownerID)
+	case addTaint, removeTaint:
+		return a.patchTaint(ctx, c)
 	case applyLabel:
-		return c.Apply(ctx, node.
-			WithLabels(map[string]string{reclaim.LabelAgent: reclaim.LabelAgentEnabled}).
-			WithAnnotations(map[string]string{reclaim.LabelProjectedBy: ownerID}), FieldManager)
+		return c.Apply(ctx, withLabel(node, ownerID), FieldManager)
+	case takeOver:
+		return c.Apply(ctx, withLabel(node, ownerID), FieldManager, client.ForceOwnership)
 	case releaseLabel:
 		return c.Apply(ctx, node.WithAnnotations(map[string]string{reclaim.LabelProjectedBy: ownerID}), FieldManager)
 	case clearState:
@@ -95,6 +99,11 @@ func (a action) run(ctx context.Context, c client.Client, ownerID string) error 
 		return client.IgnoreNotFound(c.Delete(ctx, configMap, client.Preconditions{UID: &a.uid}))
 	}
 	return fmt.Errorf("no such action: %s", a.verb)
+}
+
+func withLabel(node *apply.NodeApplyConfiguration, ownerID string) *apply.NodeApplyConfiguration {
+	return node.WithLabels(map[string]string{reclaim.LabelAgent: reclaim.LabelAgentEnabled}).
+		WithAnnotations(map[string]string{reclaim.LabelProjectedBy: ownerID})
 }
 
 func (a action) applyNamespace(ctx context.Context, c client.Client) error {

@@ -1,6 +1,7 @@
 package agentconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -35,8 +36,8 @@ func (d desired) agentReady(o *observed, unreachable error, before *metav1.Condi
 	if d.list == nil {
 		v = d.cleanupProgress(o, unreachable, before)
 	} else {
-		v = d.evaluate(o, unreachable)
-		v.message = sentences(v.message, broad(d.list.config))
+		v = d.withFaults(d.evaluate(o, unreachable))
+		v.message = sentences(v.message, unknownCheck(d.sm), d.list.doubt, broad(d.list.config))
 	}
 	if v == nil {
 		return nil
@@ -73,21 +74,31 @@ func (d desired) cleanupProgress(o *observed, unreachable error, before *metav1.
 	return nil
 }
 
+// withFaults reports invalid entries, without hiding why the Node takes no pods.
+func (d desired) withFaults(v *verdict) *verdict {
+	if len(d.list.faults) == 0 || v.reason == v1alpha1.ReasonNotTainted {
+		return v
+	}
+	invalid := no(v1alpha1.ReasonInvalidEntry, "%s. %s", strings.Join(d.list.faults, "; "), d.list.validEntries())
+	if d.node != nil && Tainted(d.node) {
+		invalid.message = sentences(invalid.message, v.message)
+	}
+	return invalid
+}
+
 // evaluate returns the first cause for which the agent cannot run, or the state that the agent
 // reports.
 func (d desired) evaluate(o *observed, unreachable error) *verdict {
 	switch {
-	case len(d.list.faults) > 0:
-		return no(v1alpha1.ReasonInvalidEntry, "%s. %s", strings.Join(d.list.faults, "; "), d.list.validEntries())
 	case unreachable != nil:
 		return unknown(v1alpha1.ReasonUnreachable, "%s", reclaim.CleanReason(unreachable.Error()))
 	case d.doubtful != "":
 		return no(v1alpha1.ReasonNoNode, "Node %s may belong to another machine; see condition %s", d.doubtful, v1alpha1.ConditionNodeIdentityMismatch)
 	case d.node == nil:
 		return no(v1alpha1.ReasonNoNode, "The machine is not in its cluster")
-	case o.foreign(d):
-		return no(v1alpha1.ReasonNotOurs, "Another controller has marked Node %s, or ConfigMap %s/%s, as its own (%s); remove that mark if it no longer lends this machine",
-			d.node.Name, reclaim.Namespace, reclaim.ConfigMapName(d.node.Name), reclaim.LabelProjectedBy)
+	case d.yields:
+		return no(v1alpha1.ReasonNotOurs, "Another controller has marked Node %s as its own (%s); lend the machine from one management cluster only",
+			d.node.Name, reclaim.LabelProjectedBy)
 	}
 	if v := o.refusal(d.node.Name); v != nil {
 		return v
@@ -101,12 +112,18 @@ func (d desired) evaluate(o *observed, unreachable error) *verdict {
 // refusal returns the condition for a write that failed. During an outage it has the same text as
 // the error of Cache.Get, so that the status is written only once.
 func (o *observed) refusal(node string) *verdict {
-	for _, name := range []string{"", node} {
+	names := []string{"", node}
+	if o.failed[node].action.verb == addTaint {
+		names = names[1:] // this reason leads to the removal of the machine
+	}
+	for _, name := range names {
 		f, failed := o.failed[name]
 		switch {
 		case !failed:
 		case errors.Is(childcluster.Explain(f.err), childcluster.ErrNotAnswering):
 			return unknown(v1alpha1.ReasonUnreachable, "%s", childcluster.ErrNotAnswering)
+		case f.action.verb == addTaint:
+			return no(v1alpha1.ReasonNotTainted, "%s; allow the user of the child cluster's kubeconfig to change taints", reclaim.CleanReason(f.Error()))
 		default:
 			return no(v1alpha1.ReasonNotProjected, "%s", reclaim.CleanReason(f.Error()))
 		}
@@ -131,7 +148,8 @@ func (d desired) labelled() *verdict {
 func (d desired) mirror(o *observed) *verdict {
 	text := d.node.Annotations[reclaim.AnnotationAgentState]
 	if text == "" {
-		return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name), o.forbidden()))
+		return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
+			cmp.Or(o.forbidden(), checkInstaller(d.node))))
 	}
 	state, err := reclaim.ParseAgentState(text)
 	if err != nil {
@@ -140,10 +158,13 @@ func (d desired) mirror(o *observed) *verdict {
 	switch {
 	case !reports(d.node):
 		return unknown(v1alpha1.ReasonStale, "Node %s is not Ready; the agent last reported %q", d.node.Name, state.State)
+	case d.silent:
+		return no(v1alpha1.ReasonSilent, "The agent has stopped reporting: it does not run, or cannot reach the API server; `5spot-reclaim-agent status` on the host shows the cause")
 	case state.State == reclaim.StateStandby:
 		return no(v1alpha1.ReasonStandby, "The agent is in standby; `5spot-reclaim-agent status` on the host shows the cause")
-	case state.ConfigHash != d.list.hash:
-		return no(v1alpha1.ReasonConfigPending, "The agent runs with configuration %q instead of the current %q", state.ConfigHash, d.list.hash)
+	case !d.acceptsList(state):
+		return no(v1alpha1.ReasonConfigPending, "The agent runs with configuration %q instead of the current %q. %s",
+			state.ConfigHash, d.list.hash, checkInstaller(d.node))
 	case state.State == reclaim.StateInert:
 		return no(v1alpha1.ReasonInert, "The agent's configuration is empty")
 	}
@@ -153,6 +174,22 @@ func (d desired) mirror(o *observed) *verdict {
 			d.node.Name, state.AlreadyRunning)}
 	}
 	return &verdict{metav1.ConditionTrue, working(state.State), fmt.Sprintf("Agent %s, %s", state.Version, state.Mode)}
+}
+
+// checkInstaller returns the remedy for an agent that does not get its program or its list.
+func checkInstaller(node *corev1.Node) string {
+	return fmt.Sprintf("If this lasts, check that the pod of DaemonSet %s/5spot-reclaim-agent on %s can pull its image and is ready; "+
+		"without that DaemonSet, annotate the ScheduledMachine with %s=%s (own agent) or =%s (shell tool)",
+		reclaim.Namespace, node.Name, v1alpha1.AgentCheckAnnotation, v1alpha1.AgentCheckOwnList, v1alpha1.AgentCheckOff)
+}
+
+// unknownCheck returns a warning about a value of the annotation that has no effect.
+func unknownCheck(sm *v1alpha1.ScheduledMachine) string {
+	if _, known := sm.AgentCheck(); known {
+		return ""
+	}
+	return fmt.Sprintf("Annotation %s is ignored, because it is %q; use %s or %s", v1alpha1.AgentCheckAnnotation,
+		reclaim.CleanReason(sm.Annotations[v1alpha1.AgentCheckAnnotation]), v1alpha1.AgentCheckOwnList, v1alpha1.AgentCheckOff)
 }
 
 func working(state string) string {

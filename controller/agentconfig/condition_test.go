@@ -44,20 +44,19 @@ func TestAgentReady(t *testing.T) {
 		reason string
 		says   string
 	}{
-		"no Node":                          {observe(), metav1.ConditionFalse, v1alpha1.ReasonNoNode, "not in its cluster"},
-		"not labelled yet":                 {observe(nodeNamed("ws-1")), metav1.ConditionFalse, v1alpha1.ReasonInstalling, "is labelling Node ws-1"},
-		"no agent yet":                     {observe(labelled("ws-1")), metav1.ConditionFalse, v1alpha1.ReasonInstalling, "no agent has reported"},
-		"label set by an administrator":    {observe(nodeNamed("ws-1", label("never"))), metav1.ConditionFalse, v1alpha1.ReasonLabelRefused, `"never"`},
-		"annotation of another controller": {observe(nodeNamed("ws-1", markedBy("another"))), metav1.ConditionFalse, v1alpha1.ReasonNotOurs, reclaim.LabelProjectedBy},
-		"armed":                            {observe(labelled("ws-1", says("armed"))), metav1.ConditionTrue, v1alpha1.ReasonArmed, "Agent v1, poll (no ACK within 1s)"},
-		"already running":                  {observe(labelled("ws-1", says("armed", "java", "a\"b"))), metav1.ConditionTrue, v1alpha1.ReasonAlreadyRunning, `Already running on ws-1: ["java" "a\"b"]. The machine leaves when`},
-		"requesting":                       {observe(labelled("ws-1", says("requesting"))), metav1.ConditionTrue, v1alpha1.ReasonRequesting, "Agent v1"},
-		"requested":                        {observe(labelled("ws-1", says("requested"))), metav1.ConditionTrue, v1alpha1.ReasonRequested, "Agent v1"},
-		"standby":                          {observe(labelled("ws-1", says("standby"))), metav1.ConditionFalse, v1alpha1.ReasonStandby, "5spot-reclaim-agent status"},
-		"inert":                            {observe(labelled("ws-1", says("inert"))), metav1.ConditionFalse, v1alpha1.ReasonInert, "configuration is empty"},
-		"outdated configuration":           {observe(labelled("ws-1", stateText(t, "armed", reclaim.Config{}))), metav1.ConditionFalse, v1alpha1.ReasonConfigPending, config.Hash()},
-		"the kubelet does not report":      {observe(labelled("ws-1", says("armed"), notReporting)), metav1.ConditionUnknown, v1alpha1.ReasonStale, `last reported "armed"`},
-		"no JSON":                          {observe(labelled("ws-1", annotated(reclaim.AnnotationAgentState, "fine"))), metav1.ConditionFalse, v1alpha1.ReasonStateUnreadable, "not JSON"},
+		"no Node":                       {observe(), metav1.ConditionFalse, v1alpha1.ReasonNoNode, "not in its cluster"},
+		"not labelled yet":              {observe(nodeNamed("ws-1")), metav1.ConditionFalse, v1alpha1.ReasonInstalling, "is labelling Node ws-1"},
+		"no agent yet":                  {observe(labelled("ws-1")), metav1.ConditionFalse, v1alpha1.ReasonInstalling, "no agent has reported"},
+		"label set by an administrator": {observe(nodeNamed("ws-1", label("never"))), metav1.ConditionFalse, v1alpha1.ReasonLabelRefused, `"never"`},
+		"armed":                         {observe(labelled("ws-1", says("armed"))), metav1.ConditionTrue, v1alpha1.ReasonArmed, "Agent v1, poll (no ACK within 1s)"},
+		"already running":               {observe(labelled("ws-1", says("armed", "java", "a\"b"))), metav1.ConditionTrue, v1alpha1.ReasonAlreadyRunning, `Already running on ws-1: ["java" "a\"b"]. The machine leaves when`},
+		"requesting":                    {observe(labelled("ws-1", says("requesting"))), metav1.ConditionTrue, v1alpha1.ReasonRequesting, "Agent v1"},
+		"requested":                     {observe(labelled("ws-1", says("requested"))), metav1.ConditionTrue, v1alpha1.ReasonRequested, "Agent v1"},
+		"standby":                       {observe(labelled("ws-1", says("standby"))), metav1.ConditionFalse, v1alpha1.ReasonStandby, "5spot-reclaim-agent status"},
+		"inert":                         {observe(labelled("ws-1", says("inert"))), metav1.ConditionFalse, v1alpha1.ReasonInert, "configuration is empty"},
+		"outdated configuration":        {observe(labelled("ws-1", stateText(t, "armed", reclaim.Config{}))), metav1.ConditionFalse, v1alpha1.ReasonConfigPending, config.Hash()},
+		"the kubelet does not report":   {observe(labelled("ws-1", says("armed"), notReporting)), metav1.ConditionUnknown, v1alpha1.ReasonStale, `last reported "armed"`},
+		"no JSON":                       {observe(labelled("ws-1", annotated(reclaim.AnnotationAgentState, "fine"))), metav1.ConditionFalse, v1alpha1.ReasonStateUnreadable, "not JSON"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := desiredFor(t, tt.seen, "ws-1", "steamwebhelper").agentReady(tt.seen, nil, nil)

@@ -12,7 +12,13 @@
 // During the removal of a machine, this package changes neither its ScheduledMachine nor its Node.
 // The end of the removal enqueues the cluster.
 //
-// All objects are written by server-side apply with a field manager of its own, and are marked with
+// A Node has the taint reclaim.TaintAgentNotArmed unless its agent is armed with the current list
+// and renews its state. Package scheduledmachine removes a machine whose Node keeps that taint.
+//
+// The Node of one of this controller's Machines is taken over from another controller, with its
+// ConfigMap: that one was moved or lost, and the owner would otherwise have no agent.
+//
+// The rest is written by server-side apply with a field manager of its own, and is marked with
 // reclaim.LabelProjectedBy. Objects without that mark, or with another controller's, are never
 // removed. A label that an administrator has set is kept, and one with another value opts out of
 // the agent. The Namespace gets the pod security level that the installer needs, unless it already

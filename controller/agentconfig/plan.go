@@ -18,9 +18,12 @@ type desired struct {
 	list *list
 	// node is the machine's, or nil while it is not in the cluster.
 	node *corev1.Node
-	// adopted is true for a machine that was restored or moved: another management cluster configured
-	// its agent before.
-	adopted bool
+	// unmapped is true while the Node is known by its name only, and not yet by Cluster API.
+	unmapped bool
+	// silent is true if the agent has stopped renewing its state.
+	silent bool
+	// yields is true while the Node is left to another controller.
+	yields bool
 	// doubtful is the name of a Node that Cluster API mapped to the machine and that may belong to
 	// another one.
 	doubtful string
@@ -87,15 +90,10 @@ func newObserved(ownerID string, namespaces []corev1.Namespace, nodes []corev1.N
 	return o
 }
 
-// foreign reports whether the machine's Node, or its ConfigMap, carries the mark of another
-// controller or of another tenant's ScheduledMachine.
+// foreign reports whether the machine's Node carries the mark of another controller.
 func (o *observed) foreign(d desired) bool {
-	configMap := o.configs[reclaim.ConfigMapName(d.node.Name)]
-	if d.adopted && (configMap == nil || configMap.Labels[v1alpha1.ScheduledMachineLabel] == d.sm.Name) {
-		return false
-	}
 	theirs, marked := d.node.Annotations[reclaim.LabelProjectedBy]
-	return configMap != nil && !o.ours(configMap) || marked && theirs != o.ownerID
+	return marked && theirs != o.ownerID
 }
 
 func (o *observed) ours(configMap *corev1.ConfigMap) bool {
@@ -109,6 +107,9 @@ const (
 	ensureNamespace verb = "ensuring the Namespace"
 	applyConfig     verb = "applying the ConfigMap"
 	applyLabel      verb = "labelling the Node"
+	takeOver        verb = "taking over the Node"
+	addTaint        verb = "tainting the Node"
+	removeTaint     verb = "removing the taint from the Node"
 	releaseLabel    verb = "releasing the label of the Node"
 	clearState      verb = "clearing the agent's state on the Node"
 	releaseNode     verb = "removing the controller's annotation from the Node"
@@ -124,6 +125,8 @@ type action struct {
 	uid  types.UID
 	// machine and text are what a ConfigMap gets.
 	machine, text string
+	// state is the agent's state on which a change of the taint was decided.
+	state reclaim.AgentState
 }
 
 // plan returns the writes that lead to the desired state, as sequences: a failure ends its own
@@ -164,19 +167,32 @@ func (o *observed) planNamespace() []action {
 // planApply returns the missing writes for a Node with the agent. The ConfigMap is first, because
 // an agent without configuration does nothing.
 func (o *observed) planApply(d desired) []action {
-	if o.foreign(d) {
+	if d.yields {
 		return nil
 	}
 	var actions []action
 	there := o.configs[reclaim.ConfigMapName(d.node.Name)]
-	if there == nil || !o.ours(there) || there.Data[reclaim.ConfigKey] != d.list.textHash || there.Labels[v1alpha1.ScheduledMachineLabel] != d.sm.Name {
+	label, labelled := d.node.Labels[reclaim.LabelAgent]
+	optedOut := labelled && label != reclaim.LabelAgentEnabled
+	if optedOut && there != nil && !o.ours(there) {
+		return nil // without a mark on the Node, two controllers would not yield to each other
+	}
+	if !o.current(there, d) {
 		actions = append(actions, action{verb: applyConfig, node: d.node.Name, uid: uidOf(there), machine: d.sm.Name, text: d.list.text})
 	}
-	label, labelled := d.node.Labels[reclaim.LabelAgent]
-	if !labelled || label == reclaim.LabelAgentEnabled && d.node.Annotations[reclaim.LabelProjectedBy] != o.ownerID {
+	switch {
+	case optedOut:
+	case o.foreign(d):
+		actions = append(actions, action{verb: takeOver, node: d.node.Name, uid: d.node.UID})
+	case !labelled || d.node.Annotations[reclaim.LabelProjectedBy] != o.ownerID:
 		actions = append(actions, action{verb: applyLabel, node: d.node.Name, uid: d.node.UID})
 	}
 	return actions
+}
+
+func (o *observed) current(configMap *corev1.ConfigMap, d desired) bool {
+	return configMap != nil && o.ours(configMap) && configMap.Data[reclaim.ConfigKey] == d.list.textHash &&
+		configMap.Labels[v1alpha1.ScheduledMachineLabel] == d.sm.Name
 }
 
 // ownedNodes returns the names of the Nodes that this controller has labelled, or for which it has

@@ -121,10 +121,12 @@ func TestPlan_Apply(t *testing.T) {
 			[]string{"labelling the Node ws-1 (uid-of-ws-1)."}},
 		"an administrator's label": {observe(nodeNamed("ws-1", label("enabled")), configFor("ws-1", ownerID, java)),
 			[]string{"labelling the Node ws-1 (uid-of-ws-1)."}},
-		"an administrator's opt-out":      {observe(nodeNamed("ws-1", label("never")), configFor("ws-1", ownerID, java)), []string{}},
-		"ConfigMap of another controller": {observe(nodeNamed("ws-1"), configFor("ws-1", "another", java)), []string{}},
-		"Node of another controller":      {observe(nodeNamed("ws-1", markedBy("another"))), []string{}},
-		"no Node":                         {observe(), []string{}},
+		"an administrator's opt-out": {observe(nodeNamed("ws-1", label("never")), configFor("ws-1", ownerID, java)), []string{}},
+		"ConfigMap of another controller": {observe(nodeNamed("ws-1"), configFor("ws-1", "another", java)),
+			[]string{"applying the ConfigMap ws-1 (uid-of-config-ws-1). labelling the Node ws-1 (uid-of-ws-1)."}},
+		"Node of another controller": {observe(nodeNamed("ws-1", markedBy("another"))),
+			[]string{"applying the ConfigMap ws-1 (). taking over the Node ws-1 (uid-of-ws-1)."}},
+		"no Node": {observe(), []string{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			require.Equal(t, tt.want, planText(tt.seen.plan([]desired{desiredFor(t, tt.seen, "ws-1", "java")})))

@@ -113,8 +113,11 @@ func (d *desired) findNode(index machineIndex, seen *observed) error {
 	if machine == nil || !capi.OwnedBy(machine, d.sm) {
 		return nil
 	}
-	_, d.adopted = machine.GetAnnotations()[v1alpha1.AdoptedAnnotation]
-	ref, _ := capi.NodeRef(machine)
+	ref, mapped := capi.NodeRef(machine)
+	if !mapped {
+		d.findUnmappedNode(machine, index, seen)
+		return nil
+	}
 	name, err := capi.NodeName(d.sm, machine, index.byNode[ref])
 	var mismatch *capi.MismatchError
 	if errors.As(err, &mismatch) {
@@ -123,6 +126,16 @@ func (d *desired) findNode(index machineIndex, seen *observed) error {
 	}
 	d.node = seen.nodes[name]
 	return err
+}
+
+// findUnmappedNode sets node to one that has registered with the name of the Machine since that was
+// created. Cluster API may map it only after it is Ready, or never.
+func (d *desired) findUnmappedNode(machine *unstructured.Unstructured, index machineIndex, seen *observed) {
+	node := seen.nodes[d.sm.Name]
+	if node != nil && len(index.byNode[node.Name]) == 0 && !capi.KeepsHostname(d.sm, machine) &&
+		!node.CreationTimestamp.Time.Before(machine.GetCreationTimestamp().Time) {
+		d.node, d.unmapped = node, true
+	}
 }
 
 // beingRemoved reports whether another reconciler is removing the machine from its cluster.

@@ -61,7 +61,8 @@ type Reconciler struct {
 	// Wrap wraps the reconciler to record metrics.
 	Wrap func(controller string, inner reconcile.Reconciler) reconcile.Reconciler
 
-	lists lists
+	lists  lists
+	memory memory
 }
 
 // Identity returns the UID of a cluster's Namespace kube-system, which identifies the cluster.
@@ -106,6 +107,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if err != nil {
 		return ctrl.Result{}, err
 	}
+	next := r.memory.recall(key, seen, machines, time.Now())
 	retry, err := seen.apply(ctx, connection, machines)
 	stale, reportErr := r.report(ctx, machines, seen, unreachable)
 	if err := errors.Join(readErr, err, reportErr); err != nil {
@@ -114,7 +116,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if retry || stale {
 		return ctrl.Result{RequeueAfter: retryDelay}, nil
 	}
-	return ctrl.Result{}, nil
+	return ctrl.Result{RequeueAfter: next}, nil
 }
 
 // Cleanup removes everything of this controller from a child cluster that has no ScheduledMachine

@@ -3,6 +3,7 @@ package agentconfig
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"time"
 
@@ -30,6 +31,9 @@ import (
 // also gives emergencies precedence.
 const batchDelay = time.Second
 
+// newNodeDelay is batchDelay for a Node that has registered without the taint.
+const newNodeDelay = 20 * time.Millisecond
+
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
 // Controller describes the controller.
@@ -47,10 +51,22 @@ func (r *Reconciler) Controller() setup.Controller {
 }
 
 func (r *Reconciler) watchChildren(ctx context.Context, q queue) error {
-	r.Children.OnConnection(func(key childcluster.ClusterKey) { enqueue(q, key) })
+	r.Children.OnConnection(func(key childcluster.ClusterKey) {
+		r.memory.forget(key)
+		enqueue(q, key)
+	})
 	r.Children.OnPlaced(func(key childcluster.ClusterKey) { enqueue(q, key) })
 	return r.Children.OnNode(ctx, func(key childcluster.ClusterKey, old, node *corev1.Node) {
-		if nodeMatters(old, node) && !r.nodeBeingRemoved(ctx, key, old, node) {
+		if old != nil && node != nil && old.Annotations[reclaim.AnnotationAgentState] != node.Annotations[reclaim.AnnotationAgentState] {
+			if late := r.memory.reported(key, node.Name, time.Now()); late {
+				enqueue(q, key)
+			}
+		}
+		switch {
+		case !nodeMatters(old, node) || r.nodeBeingRemoved(ctx, key, old, node):
+		case old == nil && !Tainted(node): // it may need the taint before it is Ready
+			q.AddAfter(reconcile.Request{NamespacedName: types.NamespacedName(key)}, newNodeDelay)
+		default:
 			enqueue(q, key)
 		}
 	})
@@ -104,7 +120,8 @@ func machineMatters(e event.UpdateEvent) bool {
 	if beingRemoved(sm) {
 		return false
 	}
-	return old.Generation != sm.Generation || beingRemoved(old) || !equality.Semantic.DeepEqual(
+	checkChanged := old.Annotations[v1alpha1.AgentCheckAnnotation] != sm.Annotations[v1alpha1.AgentCheckAnnotation]
+	return old.Generation != sm.Generation || checkChanged || beingRemoved(old) || !equality.Semantic.DeepEqual(
 		meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionAgentReady),
 		meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady))
 }
@@ -122,12 +139,21 @@ func nodeMatters(old, node *corev1.Node) bool {
 	if old == nil || node == nil || old.UID != node.UID || reports(old) != reports(node) {
 		return true
 	}
-	for _, key := range []string{reclaim.AnnotationAgentState, reclaim.LabelProjectedBy} {
-		if old.Annotations[key] != node.Annotations[key] {
-			return true
-		}
+	if Tainted(old) != Tainted(node) || stateChanged(old, node) || old.Annotations[reclaim.LabelProjectedBy] != node.Annotations[reclaim.LabelProjectedBy] {
+		return true
 	}
 	before, had := old.Labels[reclaim.LabelAgent]
 	after, has := node.Labels[reclaim.LabelAgent]
 	return had != has || before != after
+}
+
+// stateChanged reports whether the agent's state has changed by more than a renewal.
+func stateChanged(old, node *corev1.Node) bool {
+	if old.Annotations[reclaim.AnnotationAgentState] == node.Annotations[reclaim.AnnotationAgentState] {
+		return false
+	}
+	was, is := stateOf(old), stateOf(node)
+	renewed := was.RenewedAt != "" && is.RenewedAt != ""
+	was.RenewedAt = is.RenewedAt
+	return !renewed || !reflect.DeepEqual(was, is)
 }

@@ -18,6 +18,11 @@ import (
 func TestNodeMatters_DropsHeartbeats(t *testing.T) {
 	beat := labelled("ws-1", func(n *corev1.Node) { n.Status.Conditions[0].LastHeartbeatTime = metav1.NewTime(time.Unix(1, 0)) })
 	require.False(t, nodeMatters(labelled("ws-1"), beat))
+	renewed := func(at string) *corev1.Node {
+		return labelled("ws-1", annotated(reclaim.AnnotationAgentState, `{"state":"armed","renewedAt":"`+at+`"}`))
+	}
+	require.False(t, nodeMatters(renewed("1"), renewed("2")))
+	require.True(t, nodeMatters(renewed(""), renewed("2")), "the state of an updated agent can expire")
 	for name, node := range map[string]*corev1.Node{
 		"gone":       nil,
 		"replaced":   labelled("ws-1", func(n *corev1.Node) { n.UID = "another" }),

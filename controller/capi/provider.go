@@ -17,6 +17,9 @@ import (
 // names the invalid field of the ScheduledMachine.
 func Bootstrap(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
 	object, err := provided(sm, sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
+	if err == nil {
+		addAgentTaint(sm, object)
+	}
 	if err == nil && AsksHost(sm) {
 		addJoinCommand(sm, object)
 	}

@@ -32,7 +32,8 @@ func Phase(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before v1alph
 
 // Faults records the conditions for errors that are new or have a new message.
 func Faults(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []metav1.Condition) {
-	for _, kind := range []string{v1alpha1.ConditionNodeIdentityMismatch, v1alpha1.ConditionTaintOwnershipConflict, v1alpha1.ConditionNotBroughtOver} {
+	for _, kind := range []string{v1alpha1.ConditionNodeIdentityMismatch, v1alpha1.ConditionTaintOwnershipConflict, v1alpha1.ConditionNotBroughtOver,
+		v1alpha1.ConditionAddressInUse} {
 		was, is := meta.FindStatusCondition(before, kind), meta.FindStatusCondition(sm.Status.Conditions, kind)
 		if is != nil && (was == nil || was.Message != is.Message) {
 			send(to, sm, corev1.EventTypeWarning, kind, is.Message)
@@ -60,6 +61,11 @@ func DrainTimedOut(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, node,
 		note += ". Last seen: " + last
 	}
 	send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonDrainTimedOut, note)
+}
+
+// Replaced records that a broken Machine is removed.
+func Replaced(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, note string) {
+	send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonMachineReplaced, note)
 }
 
 // Adopted records that a restored or moved Machine was adopted.

@@ -43,7 +43,7 @@ const (
 
 // Metrics are the counters and histograms of the controller. There is one instance per process.
 type Metrics struct {
-	reconciles, errors                       *prometheus.CounterVec
+	reconciles, errors, replacements         *prometheus.CounterVec
 	evaluations, requests, drains, evictions *prometheus.CounterVec
 	returns                                  prometheus.Counter
 	waiting                                  prometheus.Gauge
@@ -60,8 +60,9 @@ func stopwatch() []float64 {
 // New creates and registers the metrics.
 func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error) {
 	m := &Metrics{
-		reconciles: counter("reconciles_total", "Completed reconciles by controller and result.", "controller", "result"),
-		errors:     counter("errors_total", "Reconcile errors by controller and kind.", "controller", "kind"),
+		reconciles:   counter("reconciles_total", "Completed reconciles by controller and result. Deprecated: use controller_runtime_reconcile_total.", "controller", "result"),
+		errors:       counter("errors_total", "Reconcile errors by controller and kind.", "controller", "kind"),
+		replacements: counter("replacements_total", "Broken Machines that were removed, by reason: NodeNotReady or AgentNotArmed.", "reason"),
 		evaluations: counter("schedule_evaluations_total",
 			"Evaluated schedules by result: active, inactive or invalid.", "result"),
 		requests: counter("requests_total",
@@ -80,7 +81,7 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 	}
 	m.zero()
 	for _, collector := range []prometheus.Collector{
-		m.reconciles, m.errors, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.requested, m.steps,
+		m.reconciles, m.errors, m.replacements, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.requested, m.steps,
 	} {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("registering metrics: %w", err)
@@ -97,6 +98,8 @@ func (m *Metrics) zero() {
 		m.steps.WithLabelValues(causeKillSwitch, step)
 	}
 	m.requested.WithLabelValues()
+	m.replacements.WithLabelValues(v1alpha1.ReasonNodeNotReady)
+	m.replacements.WithLabelValues(v1alpha1.ReasonAgentNotArmed)
 	for _, outcome := range []Outcome{Accepted, Ignored, Suspended} {
 		m.requests.WithLabelValues(string(outcome))
 	}
@@ -128,6 +131,9 @@ func (m *Metrics) Request(outcome Outcome) { m.requests.WithLabelValues(string(o
 
 // AddWaiting changes the number of requests that wait.
 func (m *Metrics) AddWaiting(change int) { m.waiting.Add(float64(change)) }
+
+// Replacement counts the removal of a broken Machine, by the reason of its condition AwaitingNode.
+func (m *Metrics) Replacement(reason string) { m.replacements.WithLabelValues(reason).Inc() }
 
 // Drain counts a drain that ended.
 func (m *Metrics) Drain(end Drain) { m.drains.WithLabelValues(string(end)).Inc() }

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -28,13 +29,25 @@ type Machine struct {
 	Scheduled bool
 	// NotClean is the reason of the condition HostNotClean, or "".
 	NotClean string
+	// Unarmed reports whether the Node has been without an armed agent for ArmingDelay.
+	Unarmed bool
+	// Broken reports whether the Machine was replaced, and no later one works yet.
+	Broken bool
 }
+
+// ArmingDelay is the time that the installation of an agent may take without being reported.
+const ArmingDelay = 2 * time.Minute
 
 // MachineOf returns the labels of a ScheduledMachine.
 func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
 	machine := Machine{Phase: status.Phase, Scheduled: status.InSchedule}
 	if unclean := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostNotClean); unclean != nil {
 		machine.NotClean = unclean.Reason
+	}
+	awaiting := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAwaitingNode)
+	machine.Unarmed = awaiting != nil && awaiting.Reason == v1alpha1.ReasonAgentNotArmed && time.Since(awaiting.LastTransitionTime.Time) >= ArmingDelay
+	if replacement := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReplacement); replacement != nil {
+		machine.Broken = replacement.Reason != v1alpha1.ReasonRetrying || awaiting != nil
 	}
 	return machine
 }
@@ -54,6 +67,8 @@ func RegisterState(registry prometheus.Registerer, sources Sources) error {
 		sources:   sources,
 		machines:  gauge("scheduledmachines", "ScheduledMachines by phase, and by whether their schedule is open.", "phase", "scheduled"),
 		notClean:  gauge("hosts_not_clean", "Hosts that may still run the cluster's software after their removal, by reason.", "reason"),
+		unarmed:   gauge("unarmed_nodes", "Nodes that have been without an armed agent for two minutes."),
+		broken:    gauge("broken_machines", "Machines that were replaced and do not work yet."),
 		children:  gauge("child_clusters", "Child clusters of ScheduledMachines by state: connected or lost.", "state"),
 		leader:    gauge("leader", "1 on the leader, 0 on a standby replica."),
 		suspended: gauge("eject_suspended", "1 while --suspend-eject suspends the removals that Nodes request."),
@@ -69,13 +84,13 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 }
 
 type stateCollector struct {
-	sources                                         Sources
-	machines, notClean, children, leader, suspended *prometheus.Desc
+	sources                                                          Sources
+	machines, notClean, unarmed, broken, children, leader, suspended *prometheus.Desc
 }
 
 // Describe implements prometheus.Collector.
 func (c *stateCollector) Describe(to chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.children, c.leader, c.suspended} {
+	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.unarmed, c.broken, c.children, c.leader, c.suspended} {
 		to <- desc
 	}
 }
@@ -86,13 +101,17 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(value), labels...)
 	}
 	counts, notClean := map[Machine]int{}, map[string]int{}
+	var unarmed, broken int
 	for _, machine := range c.sources.Machines() {
 		if machine.Phase == "" {
 			machine.Phase = v1alpha1.PhasePending
 		}
 		counts[Machine{Phase: machine.Phase, Scheduled: machine.Scheduled}]++
 		notClean[machine.NotClean]++
+		unarmed, broken = unarmed+number(machine.Unarmed), broken+number(machine.Broken)
 	}
+	send(c.unarmed, unarmed)
+	send(c.broken, broken)
 	for _, reason := range []string{v1alpha1.ReasonHostSilent, v1alpha1.ReasonKubeletRuns, v1alpha1.ReasonHostCleansUp} {
 		send(c.notClean, notClean[reason], reason)
 	}

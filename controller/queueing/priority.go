@@ -32,13 +32,17 @@ type Queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 // Enqueue adds a ScheduledMachine to a queue with its priority. If it is queued already, the higher
 // priority counts.
 func Enqueue(queue Queue, sm *v1alpha1.ScheduledMachine) {
-	request := reconcile.Request{NamespacedName: client.ObjectKeyFromObject(sm)}
+	EnqueueName(queue, client.ObjectKeyFromObject(sm), PriorityOf(sm))
+}
+
+// EnqueueName is Enqueue for a ScheduledMachine of which name and priority are known.
+func EnqueueName(queue Queue, name client.ObjectKey, priority int) {
+	request := reconcile.Request{NamespacedName: name}
 	ordered, ok := queue.(priorityqueue.PriorityQueue[reconcile.Request])
 	if !ok {
 		queue.Add(request)
 		return
 	}
-	priority := PriorityOf(sm)
 	ordered.AddWithOpts(priorityqueue.AddOpts{Priority: &priority}, request)
 }
 

@@ -28,6 +28,7 @@ func unknown(reason, message string) verdict {
 func (s *scope) set(kind string, v verdict) {
 	meta.SetStatusCondition(&s.sm.Status.Conditions, metav1.Condition{
 		Type: kind, Status: v.status, Reason: v.reason, Message: short(v.message), ObservedGeneration: s.sm.Generation,
+		LastTransitionTime: metav1.NewTime(s.now).Rfc3339Copy(),
 	})
 }
 
@@ -90,8 +91,8 @@ func (s *scope) nodeVerdict() verdict {
 	case s.node == nil:
 		return no(v1alpha1.ReasonWaitingForNode, "Waiting for the Node to join its cluster")
 	case !nodeReady(s.node):
-		message := "The kubelet has not reported yet"
-		if c := readyCondition(s.node); c != nil {
+		message := "The Node is not Ready; check that the host is on, and `kubectl describe node` in the child cluster"
+		if c := readyCondition(s.node); c != nil && c.Message != "" {
 			message = reclaim.CleanReason(c.Message) // untrusted
 		}
 		return no(v1alpha1.ReasonNodeNotReady, message)

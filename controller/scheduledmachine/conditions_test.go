@@ -93,7 +93,7 @@ func TestConditions(t *testing.T) {
 		{"Node of the Machine gone", inSchedule().withMachine(t, provisioned).with(func(s *scope) { s.nodeGone = true }),
 			v1alpha1.PhasePending, map[string]string{"Ready": "False NodeGone"}, "no longer exists in the child cluster", kstatus.InProgressStatus},
 		{"Node not Ready", inSchedule().withNode(t, corev1.ConditionUnknown, "Kubelet stopped posting node status."),
-			v1alpha1.PhaseActive, map[string]string{"Ready": "False NodeNotReady", "MachineReady": "False NodeNotReady"},
+			v1alpha1.PhasePending, map[string]string{"Ready": "False NodeNotReady", "MachineReady": "False NodeNotReady"},
 			"Kubelet stopped posting node status.", kstatus.InProgressStatus},
 		{"Node Ready", inSchedule().withNode(t, corev1.ConditionTrue, ""),
 			v1alpha1.PhaseActive, map[string]string{"Ready": "True NodeReady", "MachineReady": "True NodeReady"}, "", kstatus.CurrentStatus},
@@ -102,6 +102,7 @@ func TestConditions(t *testing.T) {
 		}), v1alpha1.PhasePending, map[string]string{"Ready": "False MachineDeleting"}, "to be deleted", kstatus.InProgressStatus},
 		{"child cluster unreachable", inSchedule().withMachine(t, provisioned).with(wantsTaint).with(func(s *scope) {
 			s.setReachable(errors.New("connection refused"))
+			s.before.Status.Phase = v1alpha1.PhaseActive
 			s.sm.Status.NodeRef = &v1alpha1.NodeReference{Name: "ws-1"}
 		}), v1alpha1.PhaseActive, map[string]string{
 			"Ready": "Unknown NotConnected", "MachineReady": "Unknown NotConnected", "NodeTainted": "Unknown NotConnected", "ChildClusterReachable": "False NotConnected",

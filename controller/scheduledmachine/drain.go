@@ -167,6 +167,9 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 // drainEnd returns the time at which the drain times out. bounded is false if it has no limit.
 func (s *scope) drainEnd() (end time.Time, bounded bool) {
 	start := s.sm.Status.Shutdown.DrainStartedAt.Time
+	if s.hurries() {
+		return start.Add(replacementDrainLimit), true
+	}
 	if limit := timeout(s.sm.Spec.NodeDrainTimeout); limit > 0 {
 		return start.Add(limit), true
 	}

@@ -350,7 +350,7 @@ func TestJoins_HighestPriorityJoinsFirst(t *testing.T) {
 	require.True(t, joins.begin(a, 50, monday.Add(time.Minute)))
 	require.False(t, joins.begin(high, 100, monday.Add(time.Minute)))
 	joins.end(a)
-	require.True(t, joins.begin(low, 0, monday.Add(2*time.Minute)), "the other no longer waits")
+	require.True(t, joins.begin(low, 0, monday.Add(4*time.Minute)), "the other no longer waits")
 }
 
 // If the API server rejects an object, or an old one is still being deleted, other hosts must be

@@ -3,8 +3,6 @@ package scheduledmachine
 import (
 	"context"
 	"fmt"
-	"maps"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -14,6 +12,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
 const (
@@ -25,34 +24,35 @@ const (
 	joinRetryInterval = 2 * time.Minute
 	// tokenLimit is how long the join token in the bootstrap data is used. It expires after 24 hours.
 	tokenLimit = 23 * time.Hour
-	// joinTurnInterval is the requeue interval of a machine that waits for others to join.
-	joinTurnInterval = 5 * time.Second
-	// joinLimit is how long a host that neither joins nor refuses counts as joining.
-	joinLimit = 5 * time.Minute
+	// setupCheckInterval is joinCheckInterval for a host that others wait for, and that may refuse.
+	setupCheckInterval = 5 * time.Second
 )
 
 // reconcileJoin reports why a host does not join, and requests another attempt.
 func (r *Reconciler) reconcileJoin(ctx context.Context, s *scope) error {
-	if s.machine == nil && s.wanted() {
+	if s.machine == nil && s.wanted() && !s.paused() {
 		return nil // not created yet, or not in the cache yet
 	}
 	if !s.joining() {
 		r.Joins.end(key(s.sm))
 		return nil
 	}
+	if provisioned, _ := capi.InfrastructureReady(s.machine); provisioned {
+		r.Joins.end(key(s.sm)) // the provider's worker is free before the Node registers
+	}
 	if !capi.AsksHost(s.sm) || !capi.BootstrapDataReady(s.machine) {
 		return nil
 	}
-	object, err := capi.InfrastructureOf(s.sm, s.machine)
-	if err != nil {
-		return nil //nolint:nilerr // creating it has reported the error
-	}
-	if object, err = capi.GetOwned(ctx, r.Live, s.sm, s.machine, object); err != nil || object == nil {
+	object, err := r.readInfrastructure(ctx, s)
+	if err != nil || object == nil {
 		return err
 	}
 	s.requeueAfter(joinCheckInterval)
 	failure := capi.FailureMessage(object)
 	if failure == "" {
+		if _, counted := r.Joins.state(key(s.sm)); counted {
+			s.requeueAfter(setupCheckInterval)
+		}
 		return nil
 	}
 	r.Joins.end(key(s.sm))
@@ -110,55 +110,21 @@ func (r *Reconciler) retryJoin(ctx context.Context, s *scope, object *unstructur
 	return nil
 }
 
-// Joins limits the number of hosts that join at the same time, so that the infrastructure provider
-// has free workers for cleaning hosts. Hosts that refuse do not count.
-type Joins struct {
-	// Limit is the maximum number of hosts; 0 means no limit.
-	Limit int
-
-	mu    sync.Mutex
-	since map[types.NamespacedName]time.Time
-	// waiting has the machines that begin has refused.
-	waiting map[types.NamespacedName]turn
+// readInfrastructure returns the Machine's infrastructure object from the API server, or nil.
+func (r *Reconciler) readInfrastructure(ctx context.Context, s *scope) (*unstructured.Unstructured, error) {
+	object, err := capi.InfrastructureOf(s.sm, s.machine)
+	if err != nil {
+		return nil, nil //nolint:nilerr // creating it has reported the error
+	}
+	return capi.GetOwned(ctx, r.Live, s.sm, s.machine, object)
 }
 
-// turn is the last attempt of a machine to join.
-type turn struct {
-	priority int
-	at       time.Time
-}
-
-// begin reports whether a host may join, and counts it if so. Of several that wait, those with the
-// highest priority join first.
-func (j *Joins) begin(name types.NamespacedName, priority int, now time.Time) bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.since == nil {
-		j.since, j.waiting = map[types.NamespacedName]time.Time{}, map[types.NamespacedName]turn{}
+// takeTurn reports whether the host may join now. Otherwise it waits for its turn.
+func (r *Reconciler) takeTurn(s *scope) bool {
+	if r.Joins.begin(key(s.sm), queueing.PriorityOf(s.sm), s.now) {
+		return true
 	}
-	maps.DeleteFunc(j.since, func(_ types.NamespacedName, since time.Time) bool { return now.Sub(since) > joinLimit })
-	maps.DeleteFunc(j.waiting, func(_ types.NamespacedName, t turn) bool { return now.Sub(t.at) > 2*joinTurnInterval })
-	if _, counted := j.since[name]; !counted && j.Limit > 0 && (len(j.since) >= j.Limit || j.isOutranked(priority)) {
-		j.waiting[name] = turn{priority, now}
-		return false
-	}
-	delete(j.waiting, name)
-	j.since[name] = now
-	return true
-}
-
-func (j *Joins) isOutranked(priority int) bool {
-	for _, t := range j.waiting {
-		if t.priority > priority {
-			return true
-		}
-	}
+	s.leaving = "Waiting for other hosts to join first (--max-joins)"
+	s.requeueAfter(joinTurnInterval)
 	return false
-}
-
-// end stops counting a host that has joined, refused or been removed.
-func (j *Joins) end(name types.NamespacedName) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	delete(j.since, name)
 }

@@ -16,7 +16,6 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
 // deletionCheckInterval is the requeue interval while an object of the previous Machine is being
@@ -49,7 +48,7 @@ func (r *Reconciler) reconcileMachine(ctx context.Context, s *scope) error {
 }
 
 // wanted reports whether the machine should be in its cluster now.
-func (s *scope) wanted() bool { return s.due() && !s.clusterLeaves() }
+func (s *scope) wanted() bool { return s.due() && !s.clusterLeaves() && !s.replacing() }
 
 // due reports whether the spec and status want the machine in its cluster now.
 func (s *scope) due() bool {
@@ -62,26 +61,44 @@ func (r *Reconciler) create(ctx context.Context, s *scope) error {
 	if s.cluster == nil {
 		return nil // Cluster API could not delete a Machine without its Cluster
 	}
+	if s.backingOff() {
+		s.leaving = s.condition(v1alpha1.ConditionReplacement).message
+		return nil
+	}
+	if waits, _ := r.Joins.state(key(s.sm)); waits && !r.takeTurn(s) {
+		return nil // without a request or a probe, because hundreds may wait
+	}
 	if taken, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm)); err != nil || taken != nil {
 		return err // the Machine is not in the cache yet
 	}
-	if ok, err := r.mayProceed(ctx, s); err != nil || !ok {
-		return err
-	}
-	if same, err := r.isUnchanged(ctx, s); err != nil || !same {
-		return err
-	}
-	if !r.Joins.begin(key(s.sm), queueing.PriorityOf(s.sm), s.now) {
-		s.leaving = "Waiting for other hosts to join first (--max-joins)"
-		s.requeueAfter(joinTurnInterval)
-		return nil
-	}
 	before := s.sm.Status.LastScheduledTime
-	err := r.createObjects(ctx, s)
-	if s.sm.Status.LastScheduledTime == before {
+	err := r.createOnFreeHost(ctx, s)
+	if _, counted := r.Joins.state(key(s.sm)); counted && s.sm.Status.LastScheduledTime == before {
 		r.Joins.end(key(s.sm)) // no Machine was created
 	}
 	return err
+}
+
+// createOnFreeHost creates the objects if the host answers, is not in use, and has its turn.
+func (r *Reconciler) createOnFreeHost(ctx context.Context, s *scope) error {
+	if ok, err := r.mayProceed(ctx, s); err != nil || !ok {
+		return err
+	}
+	if address := addressOf(s.sm); address != "" {
+		if _, busy := r.creating.LoadOrStore(address, true); busy {
+			s.addressInUse = s.condition(v1alpha1.ConditionAddressInUse).message
+			s.requeueAfter(time.Second)
+			return nil
+		}
+		defer r.creating.Delete(address)
+		if free, err := r.addressIsFree(ctx, s, address); err != nil || !free {
+			return err
+		}
+	}
+	if same, err := r.isUnchanged(ctx, s); err != nil || !same || !r.takeTurn(s) {
+		return err
+	}
+	return r.createObjects(ctx, s)
 }
 
 // isUnchanged reports whether the API server has the same ScheduledMachine that this reconcile

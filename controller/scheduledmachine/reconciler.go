@@ -3,6 +3,7 @@ package scheduledmachine
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -24,6 +25,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/queueing"
@@ -70,6 +72,9 @@ type Reconciler struct {
 	Events toolsevents.EventRecorder
 	// Now is the clock.
 	Now func() time.Time
+
+	// creating has the addresses of the hosts for which a reconcile is about to create a Machine.
+	creating sync.Map
 }
 
 // Controller describes the controller.
@@ -86,6 +91,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		},
 		Sources: []source.Source{
 			source.Func(r.watchProviders),
+			source.Func(r.Joins.start),
 			queueing.NodeSource(r.Client, r.Children, nodeMatters),
 			queueing.ConnectionSource(r.Client, r.Children),
 		},
@@ -159,7 +165,8 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	s := newScope(sm, r.Now())
 	defer func() { err = errors.Join(err, r.save(ctx, s)) }()
 	steps := []func(context.Context, *scope) error{
-		r.readSchedule, r.hold, r.readCluster, r.readMachine, r.migrate, r.readNode, r.reconcileMachine, r.reconcileJoin, r.reconcileTaints,
+		r.readSchedule, r.hold, r.readCluster, r.readMachine, r.migrate, r.readNode, advanceReplacement,
+		r.reconcileMachine, r.reconcileJoin, r.checkHealth, r.reconcileTaints,
 		r.markNode, r.checkHostClean,
 	}
 	if s.deleting() {
@@ -226,7 +233,7 @@ func nodeMatters(old, node *corev1.Node) bool {
 		return true
 	}
 	return old.UID != node.UID || nodeReady(old) != nodeReady(node) || old.Spec.ProviderID != node.Spec.ProviderID ||
-		!equality.Semantic.DeepEqual(old.Spec.Taints, node.Spec.Taints) ||
+		drain.IsSilent(old) != drain.IsSilent(node) || !equality.Semantic.DeepEqual(old.Spec.Taints, node.Spec.Taints) ||
 		len(old.Status.VolumesInUse) > 0 && len(node.Status.VolumesInUse) == 0 // awaitVolumes waits for that
 }
 

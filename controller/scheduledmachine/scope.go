@@ -54,6 +54,8 @@ type scope struct {
 	refusal string
 	// leaving is the message about what the creation of the Machine waits for.
 	leaving string
+	// addressInUse is the message of the condition AddressInUse.
+	addressInUse string
 	// progress is what the shutdown waits for, or nil.
 	progress *progress
 	// wake is the time until the next reconcile, for changes that no watch reports; 0 means none.

@@ -64,7 +64,7 @@ func (s *scope) beginShutdown() {
 func (r *Reconciler) awaitGrace(ctx context.Context, s *scope) (bool, error) {
 	node, joined := capi.NodeRef(s.machine)
 	end := s.sm.Status.Shutdown.StartedAt.Add(timeout(s.sm.Spec.GracefulShutdownTimeout))
-	if !joined || s.clusterLeaves() || s.over(end) {
+	if !joined || s.clusterLeaves() || s.hurries() || s.over(end) {
 		return true, nil
 	}
 	s.wait(v1alpha1.ReasonGracePeriod, "The drain of Node %s begins at %s, after spec.gracefulShutdownTimeout", node, clock(end))

@@ -32,7 +32,9 @@ func (r *Reconciler) save(ctx context.Context, s *scope) error {
 	if err := r.store(ctx, s); err != nil {
 		return client.IgnoreNotFound(err)
 	}
-	events.Phase(r.Events, s.sm, s.before.Status.Phase)
+	if !s.flaps() {
+		events.Phase(r.Events, s.sm, s.before.Status.Phase)
+	}
 	events.Faults(r.Events, s.sm, s.before.Status.Conditions)
 	events.Hold(r.Events, s.sm, s.before.Status.Reclaim)
 	r.Metrics.Return(s.before.Status.Reclaim, s.sm.Status.Reclaim)
@@ -108,6 +110,7 @@ func (s *scope) setConditions(message string) {
 	}
 	s.set(v1alpha1.ConditionMachineReady, s.machineReady())
 	s.setNotBroughtOver()
+	s.setWhileTrue(v1alpha1.ConditionAddressInUse, s.addressInUse != "", v1alpha1.ReasonAddressInUse, s.addressInUse)
 	s.setWhileTrue(v1alpha1.ConditionStalled, s.fault != nil, s.faultReason(), message)
 	s.set(v1alpha1.ConditionReady, s.unlessHostNotClean(s.ready(message)))
 }
@@ -118,8 +121,8 @@ func (s *scope) phase() (v1alpha1.Phase, string) {
 		return v1alpha1.PhaseShuttingDown, s.progressMessage()
 	case s.wanted() && s.machine != nil && s.machine.GetDeletionTimestamp() != nil:
 		return v1alpha1.PhasePending, "The previous Machine is still being deleted. " + s.progressMessage()
-	case s.wanted() && s.sm.Status.NodeRef != nil:
-		return v1alpha1.PhaseActive, ""
+	case s.wanted() && s.active():
+		return v1alpha1.PhaseActive, s.unarmedMessage()
 	case s.machine != nil && !s.wanted():
 		return v1alpha1.PhaseShuttingDown, s.progressMessage()
 	case s.due():
@@ -144,7 +147,7 @@ func (s *scope) pending() string {
 	case s.paused():
 		return s.pausedMessage("no machine is created")
 	case s.machine == nil:
-		return cmp.Or(s.away, s.leaving, "Creating the Machine")
+		return cmp.Or(s.away, s.addressInUse, s.leaving, "Creating the Machine")
 	}
 	return s.machineReady().message
 }

@@ -155,7 +155,11 @@ func (h *Host) requested() {
 			}
 		})
 	}
-	h.awaitBy(asked.at, promised, func() {
+	limit := promised
+	if h.node != nil && len(h.node.Status.VolumesInUse) > 0 {
+		limit += 15 * time.Second // the removal waits for the kubelet's report
+	}
+	h.awaitBy(asked.at, limit, func() {
 		if h.node != nil && h.node.UID == asked.node && len(h.node.Status.VolumesInUse) == 0 {
 			h.violated(RuleNodeGone, "it is still there, requested at %s", clock(asked.at))
 		}

@@ -1,0 +1,112 @@
+package scheduledmachine
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+)
+
+// addressCheckInterval is the requeue interval while another ScheduledMachine uses the host.
+const addressCheckInterval = 30 * time.Second
+
+// addressOf returns the SSH address in spec.infrastructureSpec, or "" if it has none.
+func addressOf(sm *v1alpha1.ScheduledMachine) string {
+	var spec struct {
+		Address string `json:"address"`
+		Port    int    `json:"port"`
+	}
+	if sm.Spec.InfrastructureSpec.Kind != "RemoteMachine" || json.Unmarshal(sm.Spec.InfrastructureSpec.Spec.Raw, &spec) != nil {
+		return ""
+	}
+	return canonicalAddress(spec.Address, spec.Port)
+}
+
+// canonicalAddress returns one text for all spellings of an address. Names are not resolved.
+func canonicalAddress(host string, port int) string {
+	host = strings.ToLower(strings.Trim(strings.TrimSpace(host), "[]."))
+	if host == "" {
+		return ""
+	}
+	if ip, err := netip.ParseAddr(host); err == nil {
+		host = ip.Unmap().String()
+	}
+	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, 22)))
+}
+
+// addressIsFree reports whether no other ScheduledMachine uses the host. Otherwise it sets the
+// message of the condition AddressInUse. Cluster API maps no Node if two have the same providerID.
+func (r *Reconciler) addressIsFree(ctx context.Context, s *scope, address string) (bool, error) {
+	var all v1alpha1.ScheduledMachineList
+	if err := r.Client.List(ctx, &all, client.UnsafeDisableDeepCopy); err != nil {
+		return false, fmt.Errorf("listing ScheduledMachines: %w", err)
+	}
+	var users []string
+	for i := range all.Items {
+		other := &all.Items[i]
+		if key(other) == key(s.sm) || addressOf(other) != address {
+			continue
+		}
+		uses, err := r.usesHost(ctx, s, other, address)
+		switch {
+		case err != nil:
+			return false, err
+		case uses && other.Namespace == s.sm.Namespace:
+			users = append(users, "ScheduledMachine "+other.Name)
+		case uses:
+			users = append(users, "another ScheduledMachine") // its name is not this tenant's to know
+		}
+	}
+	if len(users) > 0 {
+		s.addressInUse = fmt.Sprintf("Host %s is in use by %s, so no Machine is created; correct the address in spec.infrastructureSpec, "+
+			"or give the two schedules that do not overlap", address, slices.Min(users))
+		s.requeueAfter(addressCheckInterval)
+	}
+	return len(users) == 0, nil
+}
+
+// usesHost reports whether another ScheduledMachine has a Machine on the host, or keeps the host for
+// its owner after a reclaim. In another namespace, a Machine that cannot log in counts only for
+// joinLimit: a tenant must not block a host by naming its address.
+func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.ScheduledMachine, address string) (bool, error) {
+	sameTenant := other.Namespace == s.sm.Namespace
+	if sameTenant && other.Status.Reclaim.Holds() {
+		return true, nil
+	}
+	machine, err := capi.GetMachine(ctx, r.Live, r.Version, key(other))
+	if err != nil || machine == nil {
+		return false, withoutNames(ctx, err)
+	}
+	theirs := &scope{sm: other, machine: machine, now: s.now}
+	object, err := r.readInfrastructure(ctx, theirs)
+	if err != nil || object == nil {
+		return false, withoutNames(ctx, err)
+	}
+	host, port, _ := capi.SSHAddress(object)
+	provisioned, _ := capi.InfrastructureReady(machine)
+	mayJoin := capi.FailureMessage(object) == "" && theirs.machineAge() < joinLimit
+	return canonicalAddress(host, port) == address && (sameTenant || provisioned || mayJoin), nil
+}
+
+// withoutNames logs an error about another tenant's object, and returns one that may be shown in the
+// status.
+func withoutNames(ctx context.Context, err error) error {
+	if err == nil {
+		return nil
+	}
+	ctrl.LoggerFrom(ctx).Error(err, "Reading a Machine with the same address failed")
+	return errors.New("checking whether the host is in use failed")
+}

@@ -1,0 +1,87 @@
+package scenarios
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+func TestAddress_HasOneMachineAtATime(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		first, second := w.Add("ws-1"), w.Add("twin", sim.Address("ws-1"))
+		w.Pass(10 * time.Minute)
+		if first.Machine() == nil {
+			first, second = second, first
+		}
+		require.Equal(t, v1alpha1.PhaseActive, first.Phase())
+		require.Zero(t, second.Joins())
+		require.Contains(t, second.Condition(v1alpha1.ConditionAddressInUse).Message, "ScheduledMachine "+first.Name)
+
+		first.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(false) })
+		second.AwaitPhase(v1alpha1.PhaseActive, 10*time.Minute)
+		require.Empty(t, second.Condition(v1alpha1.ConditionAddressInUse))
+	})
+}
+
+func TestAddress_StaysWithItsOwnerAfterAReclaim(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(_ *testing.T, w *sim.World) {
+		h, twin := w.Lent("ws-1"), w.Add("twin", sim.Address("ws-1"))
+		h.Start(sim.Program)
+		w.Always("there is no second Machine", time.Hour, func() bool { return twin.Joins() == 0 })
+	})
+}
+
+func TestAddress_KeepsTenantsApart(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		cluster := capi.EmptyCluster(capi.V1Beta2)
+		cluster.SetNamespace("team-b")
+		cluster.SetName(sim.ClusterName)
+		require.NoError(t, w.Management.Create(t.Context(), cluster))
+		w.Host("ws-1")
+		other := sim.NewScheduledMachine("secret", sim.Address("ws-1"))
+		other.Namespace = "team-b"
+		require.NoError(t, w.Management.Create(t.Context(), other))
+		w.Pass(time.Minute)
+
+		h := w.Add("ws-1")
+		w.Pass(time.Minute)
+		require.Contains(t, h.SM().Status.Message, "in use by another ScheduledMachine")
+		require.NotRegexp(t, "team-b|secret", h.SM().Status.Message)
+		h.AwaitLent(5 * time.Minute) // the other Machine never gets onto the host
+	})
+}
+
+func TestRush_KeepsTheProviderBusy(t *testing.T) {
+	const workers = 5
+	machines := 500
+	if testing.Short() {
+		machines = 50
+	}
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		var alone time.Duration
+		for i := range 10 {
+			h := w.Add(fmt.Sprint("alone-", i))
+			alone += w.Await("it is Active", time.Minute, func() bool { return h.Phase() == v1alpha1.PhaseActive }) / 10
+			w.Add(fmt.Sprint("off-", i)).PowerOff()
+		}
+		var hosts []*sim.Host
+		for i := range machines {
+			h := w.Add(fmt.Sprint("ws-", i))
+			h.Capacity, hosts = 0, append(hosts, h)
+		}
+		budget := time.Duration(machines) * alone / workers
+		took := w.Await("all are Active", budget+alone, func() bool {
+			for len(hosts) > 0 && hosts[0].Phase() == v1alpha1.PhaseActive {
+				hosts = hosts[1:]
+			}
+			return len(hosts) == 0
+		})
+		t.Logf("%d machines joined in %s; one alone in %s; budget %s", machines, took, alone, budget)
+	})
+}
