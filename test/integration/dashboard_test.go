@@ -63,7 +63,7 @@ func requireDashboardValues(t *testing.T, prometheus string) {
 // hasValues reports whether a query returns at least one series, and no NaN.
 func hasValues(t *testing.T, prometheus, query string) bool {
 	t.Helper()
-	_, body := get(t, "http://"+prometheus+"/api/v1/query?query="+url.QueryEscape(query))
+	body := get("http://" + prometheus + "/api/v1/query?query=" + url.QueryEscape(query))
 	var answer struct {
 		Data struct{ Result []struct{ Value [2]any } }
 	}

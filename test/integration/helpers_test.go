@@ -1,34 +1,41 @@
 package integration
 
 import (
-	"bytes"
 	"context"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"io"
+	"net/http"
+	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
-// active creates a ScheduledMachine and waits for its Node and pods in the child cluster. The test
-// deletes it at its end.
-func active(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
+// create creates a ScheduledMachine. The test deletes it at its end.
+func create(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
 	t.Helper()
 	require.NoError(t, l.Admin.Create(t.Context(), sm))
 	t.Cleanup(func() { remove(t, l, sm) })
+}
+
+// active creates a ScheduledMachine and waits for its Node and pods in the child cluster.
+func active(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
+	t.Helper()
+	create(t, l, sm)
 	awaitPhase(t, l, sm, v1alpha1.PhaseActive)
 	require.Eventually(t, func() bool { return len(podsOf(t, l, sm.Name)) == podsPerHost }, waitTimeout, poll)
 }
@@ -42,26 +49,33 @@ func remove(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine)
 	require.NoError(t, client.IgnoreNotFound(l.Admin.Patch(ctx, sm.DeepCopy(), kill)))
 	require.NoError(t, client.IgnoreNotFound(l.Admin.Delete(ctx, sm)))
 	require.Eventually(t, func() bool {
-		dropFinalizers(t, l, sm)
 		return apierrors.IsNotFound(l.Admin.Get(ctx, client.ObjectKeyFromObject(sm), &v1alpha1.ScheduledMachine{}))
 	}, waitTimeout, poll, "the ScheduledMachine is not deleted")
 }
 
-// dropFinalizers removes the finalizers of a Machine that is being deleted in a cluster that
-// Cluster API does not manage; see createUnmanagedCluster.
-func dropFinalizers(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
-	t.Helper()
-	if sm.Spec.ClusterName == testenv.Cluster {
-		return
-	}
-	if m := machineOf(t, l, sm.Name); m != nil && m.GetDeletionTimestamp() != nil {
-		require.NoError(t, client.IgnoreNotFound(l.Admin.Patch(context.Background(), m, mergePatch(`{"metadata":{"finalizers":null}}`))))
-	}
-}
-
 func awaitPhase(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, want v1alpha1.Phase) {
 	t.Helper()
-	require.Eventuallyf(t, func() bool { return read(t, l, sm).Status.Phase == want }, waitTimeout, poll, "no phase %s", want)
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		status := read(t, l, sm).Status
+		require.Equal(c, want, status.Phase, status.Message)
+	}, waitTimeout, poll)
+}
+
+// awaitCondition waits for a condition whose message contains the texts.
+func awaitCondition(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, kind string, status metav1.ConditionStatus, reason string, texts ...string) {
+	t.Helper()
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		got := meta.FindStatusCondition(read(t, l, sm).Status.Conditions, kind)
+		require.True(c, got != nil && got.Status == status && got.Reason == reason, "%s is not %s %s: %v", kind, status, reason, got)
+		for _, text := range texts {
+			require.Contains(c, got.Message, text)
+		}
+	}, waitTimeout, poll)
+}
+
+func patchSpec(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, spec string) {
+	t.Helper()
+	require.NoError(t, l.Admin.Patch(t.Context(), sm.DeepCopy(), mergePatch(`{"spec":`+spec+`}`)))
 }
 
 func read(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) *v1alpha1.ScheduledMachine {
@@ -78,29 +92,12 @@ func podsOf(t *testing.T, l *testenv.Environment, node string) []corev1.Pod {
 	return pods.Items
 }
 
-func nodeExists(t *testing.T, l *testenv.Environment, name string) bool {
-	t.Helper()
-	err := l.ChildAdmin.Get(context.Background(), types.NamespacedName{Name: name}, &corev1.Node{})
-	require.NoError(t, client.IgnoreNotFound(err))
-	return err == nil
-}
-
 // machineOf returns the Machine with that name, or nil.
 func machineOf(t *testing.T, l *testenv.Environment, name string) *unstructured.Unstructured {
 	t.Helper()
 	found, err := capi.GetMachine(context.Background(), l.Admin, capi.V1Beta2, types.NamespacedName{Namespace: testenv.Namespace, Name: name})
 	require.NoError(t, err)
 	return found
-}
-
-// machineUID returns the UID of the Machine with that name, or "".
-func machineUID(t *testing.T, l *testenv.Environment, name string) types.UID {
-	t.Helper()
-	found := machineOf(t, l, name)
-	if found == nil {
-		return ""
-	}
-	return found.GetUID()
 }
 
 // eventsOf counts the events on a ScheduledMachine by reason.
@@ -117,24 +114,18 @@ func eventsOf(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachin
 	return reasons
 }
 
-// annotate runs kubectl with a node's credential, like the shell tool.
+// annotate runs kubectl with a node's identity, like the shell tool.
 func annotate(t *testing.T, l *testenv.Environment, as, node string, annotations ...string) error {
+	_, err := l.Child.RunKubectl(t.Context(), append([]string{"--as=system:node:" + as, "--as-group=system:nodes", "annotate", "node", node}, annotations...)...)
+	return err
+}
+
+// kubectl runs a command as an administrator.
+func kubectl(t *testing.T, on *controlplane.ControlPlane, command string) string {
 	t.Helper()
-	user, err := l.Child.Node(as)
+	out, err := on.RunKubectl(t.Context(), strings.Fields(command)...)
 	require.NoError(t, err)
-	kubeconfig, err := user.KubeConfig()
-	require.NoError(t, err)
-	file := filepath.Join(t.TempDir(), "kubelet.conf")
-	require.NoError(t, os.WriteFile(file, kubeconfig, 0o600))
-	cmd := exec.CommandContext(t.Context(), l.Child.Kubectl(),
-		append([]string{"--kubeconfig=" + file, "--cache-dir=" + t.TempDir(), "annotate", "node", node}, annotations...)...)
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	if err := cmd.Run(); err != nil {
-		t.Log(stderr.String())
-		return err
-	}
-	return nil
+	return out
 }
 
 var request = []string{
@@ -143,15 +134,36 @@ var request = []string{
 	"5spot.finos.org/reclaim-requested-at=2026-04-19T21:30:00Z",
 }
 
-// registerNode registers a Node with its kubelet's credential and an old request, like a host that
-// was off during the removal.
-func registerNode(ctx context.Context, t *testing.T, l *testenv.Environment, name string) {
+// childNode returns a Node, or an empty one if it does not exist.
+func childNode(t *testing.T, l *testenv.Environment, name string) *corev1.Node {
 	t.Helper()
-	user, err := l.Child.Node(name)
+	node := &corev1.Node{}
+	require.NoError(t, client.IgnoreNotFound(l.ChildAdmin.Get(context.Background(), types.NamespacedName{Name: name}, node)))
+	return node
+}
+
+func mergePatch(patch string) client.Patch {
+	return client.RawPatch(types.MergePatchType, []byte(patch))
+}
+
+// freeAddress returns a local address with an unused port.
+func freeAddress(t *testing.T) string {
+	t.Helper()
+	addresses, err := process.FreeAddresses(1)
 	require.NoError(t, err)
-	kubelet, err := client.New(user.Config(), client.Options{})
-	require.NoError(t, err)
-	require.NoError(t, kubelet.Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{
-		Name: name, Annotations: map[string]string{reclaim.AnnotationRequested: "true"},
-	}}))
+	return addresses[0]
+}
+
+// get returns the body of an HTTP GET, or "" unless its status is 200.
+func get(url string) string {
+	response, err := http.Get(url)
+	if err != nil {
+		return ""
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		return ""
+	}
+	return string(text)
 }

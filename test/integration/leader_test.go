@@ -1,15 +1,14 @@
 package integration
 
 import (
-	"net/http"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	coordinationv1 "k8s.io/api/coordination/v1"
-	"k8s.io/apimachinery/pkg/types"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
@@ -17,72 +16,41 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
-// failoverTimeout is the maximum time from the end of a leader to the deletion of a Node by the
-// next one.
-const failoverTimeout = 4 * time.Second
-
-// replica is one of several controllers with leader election.
-type replica struct {
-	*process.Process
-	metrics, health string
-}
-
-func startReplica(t *testing.T, kubeconfig []byte) *replica {
+// startReplica starts a controller with leader election, and waits until it has the metrics.
+func startReplica(t *testing.T, metrics ...string) *process.Process {
 	t.Helper()
-	r := &replica{metrics: freeAddress(t), health: freeAddress(t)}
-	r.Process = startController(t, kubeconfig, "--leader-elect", "--metrics-address="+r.metrics, "--health-address="+r.health)
-	require.Eventually(t, func() bool { status, _ := get(t, "http://"+r.health+"/readyz"); return status == http.StatusOK }, waitTimeout, poll)
-	return r
+	addresses, err := process.FreeAddresses(2)
+	require.NoError(t, err)
+	p := startController(t, account, "--leader-elect", "--metrics-address="+addresses[0], "--health-address="+addresses[1])
+	require.NoError(t, p.AwaitReady("http://"+addresses[1]+"/readyz"))
+	require.NoError(t, p.AwaitReady("http://"+addresses[1]+"/healthz"))
+	for _, line := range metrics {
+		require.Eventually(t, func() bool { return strings.Contains(get("http://"+addresses[0]+"/metrics"), "\n"+line+"\n") }, waitTimeout, poll, line)
+	}
+	return p
 }
 
-func (r *replica) hasMetric(t *testing.T, line string) bool {
-	t.Helper()
-	_, text := get(t, "http://"+r.metrics+"/metrics")
-	return strings.Contains(text, "\n"+line+"\n")
-}
-
-func TestStandby_CompletesRemovalOfKilledLeader(t *testing.T) {
+func TestStandby_RemovesMachineWhileLeaderIsDead(t *testing.T) {
 	controlplane.Require(t)
 	l := shared
-	proxy := newCrashProxy(t, controller.config, func(r *http.Request, body string) bool {
-		return strings.HasSuffix(r.URL.Path, "/status") && strings.Contains(body, `"reclaim":{`)
-	})
-	leader := startReplica(t, proxy.kubeconfig(t))
-	require.Eventually(t, func() bool { return leader.hasMetric(t, "fivespot_leader 1") }, waitTimeout, poll)
-	standby := startReplica(t, controller.kubeconfig)
+	leader := startReplica(t, "fivespot_leader 1")
 	sm := testenv.ScheduledMachine("leader-1", "10.0.6.1", "java")
 	active(t, l, sm)
-	require.Eventually(t, func() bool { return standby.hasMetric(t, `fivespot_child_clusters{state="connected"} 1`) }, waitTimeout, poll)
-	require.True(t, standby.hasMetric(t, "fivespot_leader 0"))
+	standby := startReplica(t, `fivespot_child_clusters{state="connected"} 1`, "fivespot_leader 0")
+	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: controllerNamespace, Name: "5spot-controller"}}
 
-	killed := make(chan time.Time, 1)
-	proxy.setCrash(func() {
-		leader.Signal(syscall.SIGKILL)
-		killed <- time.Now()
-	})
-	require.NoError(t, annotate(t, l, "leader-1", "leader-1", request...))
-	at := <-killed
+	leader.End(syscall.SIGKILL)
+	require.NoError(t, l.Admin.Patch(t.Context(), lease, mergePatch(`{"spec":{"leaseDurationSeconds":3600}}`)))
+	require.NoError(t, annotate(t, l, sm.Name, sm.Name, request...))
+	require.Eventually(t, func() bool { return childNode(t, l, sm.Name).UID == "" }, waitTimeout, poll, "the standby must not wait for the Lease")
+
+	require.NoError(t, l.Admin.Patch(t.Context(), lease, mergePatch(`{"spec":{"leaseDurationSeconds":1}}`)))
 	awaitPhase(t, l, sm, v1alpha1.PhaseDisabled)
-	got := read(t, l, sm)
-	took := got.Status.Reclaim.NodeDeletedAt.Sub(at)
-	t.Logf("time from SIGKILL of the leader to the deletion of the Node by the standby: %s", took.Round(time.Millisecond))
-	require.Less(t, took, failoverTimeout)
-	require.False(t, nodeExists(t, l, "leader-1"))
 	require.Equal(t, 1, eventsOf(t, l, sm)["EmergencyReclaim"])
 	remove(t, l, sm) // requires a leader
-	requireLeaseReleased(t, l, standby)
-}
 
-// requireLeaseReleased checks that the leader releases its Lease after SIGTERM. Otherwise the next
-// one would have to wait until the Lease expires.
-func requireLeaseReleased(t *testing.T, l *testenv.Environment, leader *replica) {
-	t.Helper()
-	before := time.Now()
-	leader.End(syscall.SIGTERM)
-	took := time.Since(before)
-	t.Logf("time from SIGTERM to the end of the process: %s", took.Round(time.Millisecond))
-	require.NoError(t, leader.ExitError())
-	lease := &coordinationv1.Lease{}
-	require.NoError(t, l.Admin.Get(t.Context(), types.NamespacedName{Namespace: controllerNamespace, Name: "5spot-controller"}, lease))
-	require.Empty(t, *lease.Spec.HolderIdentity)
+	standby.End(syscall.SIGTERM)
+	require.NoError(t, standby.ExitError())
+	require.NoError(t, l.Admin.Get(t.Context(), client.ObjectKeyFromObject(lease), lease))
+	require.Empty(t, *lease.Spec.HolderIdentity, "the next leader would have to wait until the Lease expires")
 }

@@ -1,5 +1,6 @@
 // Package integration tests the controller as a process with real control planes and Cluster API's
-// core manager. Only k0smotron and the hosts are simulated.
+// core manager. Only k0smotron and the hosts are simulated. It is for what only real components
+// show: validation, RBAC, server-side apply, evictions and Leases. Behaviour is in test/scenarios.
 package integration
 
 import (
@@ -7,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -26,27 +26,25 @@ import (
 // waitTimeout is long, because two cores may run two control planes and a build.
 const (
 	waitTimeout = 2 * time.Minute
-	poll        = 50 * time.Millisecond
-	// neverTimeout is how long a test checks that something does not happen. A removal takes less
-	// time.
-	neverTimeout = 2 * time.Second
+	poll        = 100 * time.Millisecond
 )
 
 // podsPerHost is the number of pods on each simulated host.
-const podsPerHost = 10
+const podsPerHost = 3
 
 // parallelTests is the number of parallel tests, unless -parallel is given. The tests mostly wait.
 const parallelTests = "16"
 
 var (
 	shared *testenv.Environment
-	// controller is the ServiceAccount of every controller.
-	controller *account
+	// account is the kubeconfig of the controller's ServiceAccount.
+	account []byte
 	// common is the controller of the parallel tests.
 	common struct {
 		sync.Once
 		*process.Process
-		err error
+		metrics string
+		err     error
 	}
 )
 
@@ -69,12 +67,12 @@ func TestMain(m *testing.M) {
 }
 
 func runInEnvironment(ctx context.Context, m *testing.M) (code int, err error) {
-	shared, err = testenv.Start(ctx, testenv.Options{Hosts: &stubk0smotron.Options{HostStopTime: 500 * time.Millisecond, Host: host}})
+	shared, err = testenv.Start(ctx, testenv.Options{Hosts: &stubk0smotron.Options{Host: host}})
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = shared.Stop() }()
-	if controller, err = deploy(ctx, shared); err != nil {
+	if account, err = deploy(ctx, shared); err != nil {
 		return 0, err
 	}
 	code = m.Run()
@@ -92,16 +90,11 @@ func isFullRun() bool {
 	return flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == ""
 }
 
+// host returns a host whose pods a PodDisruptionBudget protects from eviction.
 func host(address string) stubk0smotron.Host {
-	return stubk0smotron.Host{Hostname: "desk-" + number(address), Pods: []stubk0smotron.Pods{{
-		Name: "app-" + number(address), Count: podsPerHost, Labels: map[string]string{"app": number(address)},
-		ForbidEviction: !strings.HasPrefix(address, "10.0.6."),
+	return stubk0smotron.Host{Pods: []stubk0smotron.Pods{{
+		Name: "app-" + address, Count: podsPerHost, Labels: map[string]string{"app": address}, ForbidEviction: true,
 	}}}
-}
-
-// number returns 5-12 for the address 10.0.5.12. Every host has a different address and number.
-func number(address string) string {
-	return strings.Join(strings.Split(address, ".")[2:], "-")
 }
 
 // newEnvironment returns the shared environment with the common controller. The test runs in
@@ -110,17 +103,37 @@ func newEnvironment(t *testing.T) (*testenv.Environment, context.Context) {
 	t.Helper()
 	controlplane.Require(t)
 	t.Parallel() // waits for the end of the tests with their own controller
-	common.Do(func() { common.Process, common.err = launch(controller.kubeconfig) })
+	common.Do(func() {
+		common.metrics = freeAddress(t)
+		common.Process, common.err = launch(account, "--metrics-address="+common.metrics)
+	})
 	require.NoError(t, common.err)
 	logOnFailure(t, common.Process)
 	return shared, t.Context()
 }
 
-// newOwnController returns a new controller and the shared environment. It is for tests that need
-// flags, stop the controller, or disturb the environment. No other test runs at the same time.
-func newOwnController(t *testing.T, flags ...string) (*process.Process, *testenv.Environment) {
+// startController starts a controller with a kubeconfig. It is stopped at the end of the test.
+func startController(t *testing.T, kubeconfig []byte, flags ...string) *process.Process {
 	t.Helper()
-	controlplane.Require(t)
-	require.NotNil(t, shared)
-	return startController(t, controller.kubeconfig, flags...), shared
+	p, err := launch(kubeconfig, flags...)
+	require.NoError(t, err)
+	t.Cleanup(func() { p.End(syscall.SIGTERM) })
+	logOnFailure(t, p)
+	return p
+}
+
+// logOnFailure prints the controller's log since the call if the test fails.
+func logOnFailure(t *testing.T, p *process.Process) {
+	t.Helper()
+	before := len(p.Log())
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log("controller:\n" + p.Log()[before:])
+		}
+	})
+}
+
+// launch starts a controller for simulated hosts.
+func launch(kubeconfig []byte, flags ...string) (*process.Process, error) {
+	return shared.StartController(kubeconfig, append([]string{"--log-format=json", "--probe-hosts=false", "--max-joins=0"}, flags...)...)
 }

@@ -11,25 +11,11 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
-func TestMetrics_OfRunningController(t *testing.T) {
-	controlplane.Require(t)
-	l, metrics, health := shared, freeAddress(t), freeAddress(t)
-	p := startController(t, controller.kubeconfig, "--metrics-address="+metrics, "--health-address="+health)
-	for _, path := range []string{"/readyz", "/healthz"} {
-		require.Eventually(t, func() bool { status, _ := get(t, "http://"+health+path); return status == 200 }, waitTimeout, poll)
-	}
-	prometheus := startPrometheus(t, metrics)
-	sm := testenv.ScheduledMachine("metrics-1", "10.0.4.1", "java")
-	active(t, l, sm)
-	require.NoError(t, annotate(t, l, "metrics-1", "metrics-1", request...))
-	awaitPhase(t, l, sm, v1alpha1.PhaseDisabled)
-
-	families := scrape(t, metrics)
+func requireMetrics(t *testing.T) {
+	families := scrape(t, common.metrics)
 	for _, name := range []string{
 		"fivespot_reconciles_total", "fivespot_scheduledmachines", "fivespot_schedule_evaluations_total", "fivespot_drains_total",
 		"fivespot_evictions_total", "fivespot_leader", "fivespot_child_clusters", "fivespot_requests_total",
@@ -38,14 +24,13 @@ func TestMetrics_OfRunningController(t *testing.T) {
 	}
 	require.InDelta(t, 1, families["fivespot_leader"].GetMetric()[0].GetGauge().GetValue(), 0)
 	requireNoNamesInLabels(t, families)
-	requireReconcileIDs(t, p.Log())
-	t.Run("every query of the dashboard returns values", func(t *testing.T) { requireDashboardValues(t, prometheus) })
+	requireReconcileIDs(t, common.Log())
 }
 
 // scrape returns all metrics, and checks those of the controller with Prometheus' linter.
 func scrape(t *testing.T, address string) map[string]*dto.MetricFamily {
 	t.Helper()
-	_, text := get(t, "http://"+address+"/metrics")
+	text := get("http://" + address + "/metrics")
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
 	require.NoError(t, err)
@@ -68,7 +53,7 @@ func requireNoNamesInLabels(t *testing.T, families map[string]*dto.MetricFamily)
 	for name, family := range families {
 		for _, metric := range family.GetMetric() {
 			for _, label := range metric.GetLabel() {
-				for _, theirs := range []string{"metrics-1", "java", testenv.Namespace} {
+				for _, theirs := range []string{"ws-1", "java", testenv.Namespace} {
 					require.NotContains(t, label.GetValue(), theirs, "%s{%s}", name, label.GetName())
 				}
 			}
@@ -79,7 +64,7 @@ func requireNoNamesInLabels(t *testing.T, families map[string]*dto.MetricFamily)
 // requireReconcileIDs checks that every log line of a reconcile has its ID.
 func requireReconcileIDs(t *testing.T, log string) {
 	t.Helper()
-	for line := range strings.Lines(log) {
+	for line := range strings.Lines(log[:strings.LastIndexByte(log, '\n')]) { // the last line may be incomplete
 		var entry struct{ Controller, Name, ReconcileID string }
 		require.NoError(t, json.Unmarshal([]byte(line), &entry), line)
 		if entry.Controller != "" && entry.Name != "" {

@@ -10,12 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 	rbacv1 "k8s.io/api/rbac/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"k8s.io/client-go/tools/clientcmd"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -38,6 +38,11 @@ func requireUsedPermissions(ctx context.Context, l *testenv.Environment) error {
 	if err != nil {
 		return err
 	}
+	// Released controllers need these during a rollout or after a rollback.
+	delete(allowed, "update scheduledmachines.5spot.finos.org")
+	delete(allowed, "update scheduledmachines/status.5spot.finos.org")
+	// The role names the group of the schedule providers, not their kinds.
+	maps.DeleteFunc(allowed, func(p string, _ bool) bool { return strings.HasSuffix(p, " *.spotschedules.5spot.finos.org") })
 	if unused := slices.Sorted(maps.Keys(allowed)); len(unused) > 0 {
 		return fmt.Errorf("the controller's roles have unused permissions: %s", strings.Join(unused, ", "))
 	}
@@ -76,23 +81,58 @@ func permission(verb, group, resource, subresource string) string {
 	return verb + " " + resource
 }
 
-func TestRBAC_EditorsCannotWriteStatus(t *testing.T) {
+// controllerNamespace is the namespace of the controller.
+const controllerNamespace = "5spot-system"
+
+// deploy applies deploy/controller, and returns a kubeconfig of its ServiceAccount. No pods run.
+func deploy(ctx context.Context, l *testenv.Environment) ([]byte, error) {
+	out, err := l.Management.RunKubectl(ctx, "apply", "--server-side", "-k", "deploy/controller")
+	if err != nil || strings.Contains(out, "Warning") {
+		return nil, fmt.Errorf("applying deploy/controller: %s", out)
+	}
+	token, err := l.Management.RunKubectl(ctx, "create", "token", "-n", controllerNamespace, "5spot-controller")
+	if err != nil {
+		return nil, err
+	}
+	file, err := clientcmd.Load(l.Management.Kubeconfig)
+	if err != nil {
+		return nil, err
+	}
+	for _, user := range file.AuthInfos {
+		user.ClientCertificateData, user.ClientKeyData, user.Token = nil, nil, token
+	}
+	return clientcmd.Write(*file)
+}
+
+// The permissions are those in docs/install.md.
+func TestNamespace_RightsInOneNamespaceSuffice(t *testing.T) {
 	controlplane.Require(t)
 	l := shared
-	user, err := l.Management.User("editor")
+	kubectl(t, l.Management, "create namespace team-b")
+	kubectl(t, l.Management, "create rolebinding b -n team-b --clusterrole=5spot-controller --user=b")
+	kubectl(t, l.Management, "create role b -n kube-system --verb=get --resource=namespaces --resource-name=kube-system")
+	kubectl(t, l.Management, "create rolebinding b -n kube-system --role=b --user=b")
+	user, err := l.Management.User("b")
 	require.NoError(t, err)
-	grant := &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: testenv.Namespace, Name: "editor"},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "5spot-scheduledmachine-edit"},
-		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "User", Name: "editor"}},
-	}
-	require.NoError(t, l.Admin.Create(t.Context(), grant))
-	t.Cleanup(func() { require.NoError(t, l.Admin.Delete(context.Background(), grant)) })
-	editor, err := client.New(user.Config(), client.Options{Scheme: l.Admin.Scheme()})
+	kubeconfig, err := user.KubeConfig()
 	require.NoError(t, err)
+	startController(t, kubeconfig, "--namespace=team-b")
 
-	sm := testenv.ScheduledMachine("edited", "10.0.7.1")
-	require.Eventually(t, func() bool { return editor.Create(t.Context(), sm.DeepCopy(), client.DryRunAll) == nil }, waitTimeout, poll)
-	err = editor.Status().Patch(t.Context(), sm, mergePatch(`{"status":{"phase":"Active"}}`), client.DryRunAll)
-	require.True(t, apierrors.IsForbidden(err), "%v", err)
+	elsewhere := testenv.ScheduledMachine("elsewhere", "10.0.7.2")
+	create(t, l, elsewhere)
+	require.NoError(t, stubk0smotron.CreateCluster(t.Context(), l.Admin, types.NamespacedName{Namespace: "team-b", Name: testenv.Cluster}, l.Child.Kubeconfig))
+	sm := testenv.ScheduledMachine("only-here", "10.0.7.3")
+	sm.Namespace = "team-b"
+	active(t, l, sm)
+	require.Empty(t, read(t, l, elsewhere).Finalizers)
+}
+
+// The controller's role only includes k0smotron's kinds.
+func TestDeletion_WithForbiddenKind(t *testing.T) {
+	l, _ := newEnvironment(t)
+	sm := testenv.ScheduledMachine("forbidden", "10.0.7.4")
+	sm.Spec.InfrastructureSpec.Kind = "RemoteCluster"
+	create(t, l, sm)
+	awaitPhase(t, l, sm, v1alpha1.PhaseError)
+	kubectl(t, l.Management, "delete sm forbidden -n team-a --timeout=2m")
 }

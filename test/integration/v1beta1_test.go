@@ -17,6 +17,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -26,8 +27,8 @@ import (
 // run with this control plane, so the test sets the status of its objects.
 func TestClusterAPI_V1Beta1Only(t *testing.T) {
 	assets := controlplane.Require(t)
-	crds := filepath.Join(t.TempDir(), "crds")
-	require.NoError(t, os.Mkdir(crds, 0o700))
+	t.Parallel()
+	crds := t.TempDir()
 	onlyV1Beta1(t, filepath.Join(assets, "capi-crds", "cluster.x-k8s.io_machines.yaml"), crds)
 	onlyV1Beta1(t, filepath.Join(assets, "capi-crds", "cluster.x-k8s.io_clusters.yaml"), crds)
 	management := controlplane.ForTest(t, controlplane.Options{
@@ -37,12 +38,18 @@ func TestClusterAPI_V1Beta1Only(t *testing.T) {
 	require.NoError(t, err)
 	l := &testenv.Environment{Management: management, Child: shared.Child, Admin: admin, ChildAdmin: shared.ChildAdmin}
 	require.NoError(t, l.Admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: testenv.Namespace}}))
-	createUnmanagedCluster(t, l, testenv.Cluster)
+	require.NoError(t, l.Admin.Create(t.Context(), &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: testenv.Namespace, Name: testenv.Cluster + "-kubeconfig"},
+		Type:       childcluster.SecretType, Data: map[string][]byte{childcluster.SecretKey: l.Child.Kubeconfig},
+	}))
+	cluster := capi.EmptyCluster(capi.V1Beta1)
+	cluster.SetNamespace(testenv.Namespace)
+	cluster.SetName(testenv.Cluster)
+	require.NoError(t, l.Admin.Create(t.Context(), cluster))
 	startController(t, management.Kubeconfig)
 
-	sm := tainted("old-1", "10.0.0.59", "dedicated=lent:NoSchedule")
-	sm.Spec.KillIfCommands = []string{"java"}
-	require.NoError(t, l.Admin.Create(t.Context(), sm))
+	sm := testenv.ScheduledMachine("old-1", "10.0.0.59", "java")
+	create(t, l, sm)
 	key := types.NamespacedName{Namespace: testenv.Namespace, Name: "old-1"}
 	var made *unstructured.Unstructured
 	require.Eventually(t, func() bool {
@@ -54,22 +61,19 @@ func TestClusterAPI_V1Beta1Only(t *testing.T) {
 	}, made.Object["spec"].(map[string]any)["infrastructureRef"])
 	awaitCondition(t, l, sm, v1alpha1.ConditionMachineReady, metav1.ConditionFalse, v1alpha1.ReasonWaitingForBootstrap)
 
-	node := readyNode(t, l, "old-1")
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: sm.Name}}
+	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
+	require.NoError(t, l.ChildAdmin.Create(t.Context(), node))
 	require.NoError(t, l.Admin.Patch(t.Context(), made, mergePatch(`{"spec":{"bootstrap":{"dataSecretName":"x"}}}`)))
 	require.NoError(t, l.Admin.Status().Patch(t.Context(), made, mergePatch(fmt.Sprintf(
 		`{"status":{"bootstrapReady":true,"infrastructureReady":true,"nodeRef":{"apiVersion":"v1","kind":"Node","name":"old-1","uid":%q}}}`, node.UID))))
 	awaitCondition(t, l, sm, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonNodeReady)
-	awaitTaints(t, l, "old-1", "dedicated=lent:NoSchedule")
 	require.Equal(t, "cluster.x-k8s.io/v1beta1", read(t, l, sm).Status.MachineRef.APIVersion)
 
-	require.NoError(t, annotate(t, l, "old-1", "old-1", request...))
-	awaitPhase(t, l, sm, v1alpha1.PhaseDisabled)
-	require.True(t, read(t, l, sm).Status.Reclaim.Complete())
-	require.False(t, nodeExists(t, l, "old-1"))
+	require.True(t, reclaimMachine(t, l, sm, request...).Complete())
 	gone, err := capi.GetMachine(t.Context(), l.Admin, capi.V1Beta1, key)
 	require.NoError(t, err)
 	require.Nil(t, gone)
-	remove(t, l, sm)
 }
 
 // onlyV1Beta1 copies a CRD of Cluster API without its other versions.

@@ -28,5 +28,10 @@ func (c *ControlPlane) RunKubectl(ctx context.Context, args ...string) (string, 
 // KubeconfigFile returns the path of an administrator's kubeconfig.
 func (c *ControlPlane) KubeconfigFile() (string, error) {
 	path := c.dir.Join("admin.kubeconfig")
+	c.users.Lock()
+	defer c.users.Unlock()
+	if _, err := os.Stat(path); err == nil { // another kubectl may be reading it
+		return path, nil
+	}
 	return path, os.WriteFile(path, c.Kubeconfig, 0o600)
 }

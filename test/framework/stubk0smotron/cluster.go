@@ -79,7 +79,7 @@ func kubeconfigSecret(key types.NamespacedName, kubeconfig []byte) *corev1.Secre
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: key.Namespace,
-			Name:      kubeconfigSecretName(key.Name),
+			Name:      key.Name + "-kubeconfig",
 			Labels:    map[string]string{clusterNameLabel: key.Name},
 		},
 		Type: capiSecret,

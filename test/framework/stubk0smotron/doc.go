@@ -2,7 +2,7 @@
 // SSH, so that Cluster API's real core manager can create and delete Machines without a host. It
 // behaves like k0smotron 2.x, as measured, and does not depend on the product.
 //
-//	hosts, err := stubk0smotron.SetupWithManager(mgr, stubk0smotron.Options{HostStopTime: 3 * time.Second})
+//	err := stubk0smotron.SetupWithManager(mgr, stubk0smotron.Options{HostStopTime: 3 * time.Second})
 //	err = stubk0smotron.CreateCluster(ctx, c, types.NamespacedName{Namespace: "team-a", Name: "child"}, kubeconfig)
 //	// Now a Machine with a K0sWorkerConfig and a RemoteMachine becomes a Node of that child cluster.
 //
@@ -21,23 +21,20 @@
 //
 // Hosts: a host that joins runs a kubelet with the identity of the Node. It registers the Node
 // once: a Node that is deleted while its kubelet runs is not created again. The kubelet sends
-// heartbeats, starts pods, and removes a pod that was deleted with a grace period after its
-// containers have ended. When the host is stopped, the kubelet ends immediately. [Hosts.Reboot]
-// starts a host again that was not stopped: it registers with its old credential.
-//
-// A host whose first command fails, see [Host.JoinStatus], does not join. The RemoteMachine gets
-// the failure message. The next attempt follows after a change of the RemoteMachine, or after the
-// delays that were measured.
+// heartbeats, and removes a pod that was deleted with a grace period after its
+// containers have ended. When the host is stopped, the kubelet ends immediately.
 //
 // # Real hosts
 //
 // With [Host.Kubeconfig] all of this happens over SSH: the files and commands of the
 // K0sWorkerConfig, k0s on the host, and the clean-up commands, whose errors are only logged. The
-// join token contains the kubelet's credential. With k0smotron, the kubelet requests one.
+// join token contains the kubelet's credential. With k0smotron, the kubelet requests one. If a
+// command of the join fails, the RemoteMachine gets the failure message. The next attempt follows
+// after a change of the RemoteMachine, or after the delays that were measured.
 //
 // # Not implemented
 //
-// SSH for all other hosts, containers, the recreation of deleted mirror pods, pools, provision
+// SSH for all other hosts, containers, DaemonSet and mirror pods, pools, provision
 // jobs, the delay between a Node's registration and its provider ID, and the scheduler and
 // controller manager of the child cluster. The not-ready taint of a new Node is therefore never
 // removed. The hosts are kept in memory: after a restart of the stub, a host that had joined sends

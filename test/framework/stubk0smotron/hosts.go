@@ -1,27 +1,28 @@
 package stubk0smotron
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
+	"time"
 
-	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 )
 
-// Hosts are the machines that have joined a child cluster, including those that have left it.
-type Hosts struct {
+// hosts are the simulated machines that have joined a child cluster.
+type hosts struct {
 	options Options
-	log     logr.Logger
-	// add adds a kubelet to the manager, which runs it and waits until it has ended.
+	// add runs a kubelet with the manager.
 	add func(manager.Runnable) error
-
-	mu sync.Mutex
-	// kubelets has the last kubelet of each address, running or not.
-	kubelets map[string]*kubelet
+	// running has the context.CancelFunc of the kubelet at each address.
+	running sync.Map
 }
 
 // identity is the name of a host's Node, and the labels that connect it to a Machine.
@@ -36,79 +37,51 @@ type identity struct {
 
 // SetupWithManager adds both controllers to mgr. The management cluster must have the CRDs. The
 // goroutines of the hosts end with mgr.
-func SetupWithManager(mgr ctrl.Manager, options Options) (*Hosts, error) {
-	options = options.withDefaults()
-	hosts := &Hosts{options: options, log: mgr.GetLogger(), add: mgr.Add, kubelets: map[string]*kubelet{}}
+func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	bootstrap := &bootstrapReconciler{client: mgr.GetClient(), reader: mgr.GetAPIReader()}
-	if err := bootstrap.setup(mgr); err != nil {
-		return nil, fmt.Errorf("setting up the bootstrap controller: %w", err)
-	}
 	infrastructure := &infrastructureReconciler{
-		client: mgr.GetClient(), reader: mgr.GetAPIReader(), hosts: hosts, options: options,
+		client: mgr.GetClient(), reader: mgr.GetAPIReader(), hosts: &hosts{options: options, add: mgr.Add}, options: options,
 	}
-	if err := infrastructure.setup(mgr); err != nil {
-		return nil, fmt.Errorf("setting up the infrastructure controller: %w", err)
-	}
-	return hosts, nil
+	return errors.Join(bootstrap.setup(mgr), infrastructure.setup(mgr))
 }
 
-// Reboot starts the kubelet of the host at address again, like a host that was switched off while
-// its Machine was deleted. Its credential is still valid, so it creates its Node again. Reboot
-// returns when the Node is registered.
-func (h *Hosts) Reboot(ctx context.Context, address string) error {
-	last := h.last(address)
-	if last == nil {
-		return fmt.Errorf("rebooting %s: no host of that address has joined", address)
-	}
-	again, err := newKubelet(last.child, last.id, h.options, h.log)
+// join registers a host, creates its pods and starts its kubelet. It can be repeated.
+func (h *hosts) join(ctx context.Context, kubeconfig []byte, id identity) error {
+	config, err := clientcmd.RESTConfigFromKubeConfig(kubeconfig)
 	if err != nil {
 		return err
 	}
-	return h.boot(ctx, again)
-}
-
-// join boots a host and creates its pods. It can be repeated after an error.
-func (h *Hosts) join(ctx context.Context, child *rest.Config, id identity) error {
-	if id.host.JoinStatus != 0 {
-		return asJoinError(fmt.Errorf("failed to run command: ssh session wait: Process exited with status %d", id.host.JoinStatus))
-	}
-	k, err := newKubelet(child, id, h.options, h.log)
+	config.QPS = -1 // the API server has its own limits
+	admin, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return err
 	}
-	if err := h.boot(ctx, k); err != nil {
-		return err
-	}
-	return putPods(ctx, k)
-}
-
-func (h *Hosts) boot(ctx context.Context, k *kubelet) error {
-	if err := h.stop(ctx, k.id.address); err != nil {
+	config.Impersonate = rest.ImpersonationConfig{UserName: "system:node:" + id.nodeName, Groups: []string{"system:nodes"}}
+	k := &kubelet{id: id, podKillTime: cmp.Or(h.options.PodKillTime, 2*time.Second)}
+	if k.client, err = kubernetes.NewForConfig(config); err != nil {
 		return err
 	}
 	if err := k.register(ctx); err != nil {
-		return err
+		return fmt.Errorf("registering Node %s: %w", id.nodeName, err)
 	}
-	if err := h.add(k); err != nil {
-		return fmt.Errorf("starting the kubelet of Node %s: %w", k.id.nodeName, err)
+	for _, pods := range id.host.Pods {
+		if err := pods.create(ctx, admin, id); err != nil {
+			return fmt.Errorf("creating pods on Node %s: %w", id.nodeName, err)
+		}
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.kubelets[k.id.address] = k
-	return nil
-}
-
-// stop ends the kubelet of the host at address, and waits for its last write.
-func (h *Hosts) stop(ctx context.Context, address string) error {
-	k := h.last(address)
-	if k == nil {
+	h.stop(id.address)
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	h.running.Store(id.address, stop)
+	return h.add(manager.RunnableFunc(func(ctx context.Context) error {
+		defer context.AfterFunc(ctx, stop)()
+		k.run(running)
 		return nil
-	}
-	return k.stop(ctx)
+	}))
 }
 
-func (h *Hosts) last(address string) *kubelet {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.kubelets[address]
+// stop ends the kubelet of the host at address.
+func (h *hosts) stop(address string) {
+	if stop, ok := h.running.LoadAndDelete(address); ok {
+		stop.(context.CancelFunc)()
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -29,7 +30,7 @@ type infrastructureReconciler struct {
 	// reader reads from the API server. With a stale object from the cache, the host would join
 	// twice.
 	reader  client.Reader
-	hosts   *Hosts
+	hosts   *hosts
 	options Options
 	retries retries
 }
@@ -92,9 +93,6 @@ func (r *infrastructureReconciler) provision(ctx context.Context, remote, machin
 	if !hasBootstrapData(machine) {
 		return nil
 	}
-	if err := pause(ctx, r.options.ProvisionTime); err != nil {
-		return err
-	}
 	if err := r.join(ctx, remote, machine); err != nil {
 		return err
 	}
@@ -117,11 +115,12 @@ func (r *infrastructureReconciler) join(ctx context.Context, remote, machine *un
 	if identity.host.Kubeconfig != nil {
 		return r.joinOverSSH(ctx, remote, machine, identity)
 	}
-	child, err := childConfig(ctx, r.reader, machine)
-	if err != nil {
-		return err
+	secret := &corev1.Secret{}
+	key := client.ObjectKey{Namespace: machine.GetNamespace(), Name: stringField(machine, "spec", "clusterName") + "-kubeconfig"}
+	if err := r.reader.Get(ctx, key, secret); err != nil {
+		return fmt.Errorf("reading kubeconfig Secret %s: %w", key, err)
 	}
-	return r.hosts.join(ctx, child, identity)
+	return r.hosts.join(ctx, secret.Data["value"], identity)
 }
 
 // identify returns the identity with which the host joins.

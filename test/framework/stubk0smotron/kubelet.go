@@ -2,114 +2,81 @@ package stubk0smotron
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
-	"sync"
 	"time"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/client-go/informers"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
-	"k8s.io/client-go/util/workqueue"
 )
 
-// kubelet runs from the boot of a host until it is stopped. It is a manager.Runnable, and is
-// started once.
+// machineNameLabel is the label that k0smotron sets on a worker's Node through k0s.
+const machineNameLabel = "k0smotron.io/machine-name"
+
+// heartbeatInterval is the time between two status updates of a Node.
+const heartbeatInterval = 10 * time.Second
+
+// kubelet runs from the join of a host until it is stopped.
 type kubelet struct {
-	child   *rest.Config
-	client  kubernetes.Interface
-	id      identity
-	options Options
-	log     logr.Logger
-	chores  workqueue.TypedDelayingInterface[chore]
-
-	halt     chan struct{}
-	ended    chan struct{}
-	haltOnce sync.Once
+	// client has the identity of the Node, so the Node authorizer and NodeRestriction apply to it.
+	client      kubernetes.Interface
+	id          identity
+	podKillTime time.Duration
 }
 
-func newKubelet(child *rest.Config, id identity, options Options, log logr.Logger) (*kubelet, error) {
-	c, err := kubeletClient(child, id.nodeName)
-	if err != nil {
-		return nil, err
-	}
-	return &kubelet{
-		child:   child,
-		client:  c,
-		id:      id,
-		options: options,
-		log:     log.WithValues("node", id.nodeName),
-		chores:  workqueue.NewTypedDelayingQueue[chore](),
-		halt:    make(chan struct{}),
-		ended:   make(chan struct{}),
-	}, nil
+func (k *kubelet) register(ctx context.Context) error {
+	machineID := sha256.Sum256([]byte(k.id.address))
+	_, err := k.client.CoreV1().Nodes().Create(ctx, &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{
+			Name:   k.id.nodeName,
+			Labels: map[string]string{machineNameLabel: k.id.machineName, corev1.LabelHostname: k.id.nodeName, corev1.LabelOSStable: "linux"},
+		},
+		Spec: corev1.NodeSpec{ProviderID: k.id.providerID},
+		Status: corev1.NodeStatus{
+			Addresses:  []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: k.id.address}},
+			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady", LastTransitionTime: metav1.Now()}},
+			NodeInfo:   corev1.NodeSystemInfo{MachineID: fmt.Sprintf("%x", machineID[:16]), KubeletVersion: "v1.37.2"},
+		},
+	}, metav1.CreateOptions{})
+	return existing(err)
 }
 
-// Start runs the kubelet until it is stopped or ctx ends.
-func (k *kubelet) Start(ctx context.Context) error {
-	defer close(k.ended)
-	ctx, cancel := context.WithCancel(logr.NewContext(ctx, k.log)) // client-go requires it
-	defer cancel()
-	pods, err := k.podInformer()
-	if err != nil {
-		return err
-	}
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer k.chores.ShutDown()
-	defer cancel()
-	running.Go(func() { pods.RunWithContext(ctx) })
-	running.Go(func() { k.doChores(ctx) })
-	running.Go(func() { k.sendHeartbeats(ctx) })
-	select {
-	case <-k.halt:
-	case <-ctx.Done():
-	}
-	return nil
-}
-
-// stop ends the kubelet and waits for its last write.
-func (k *kubelet) stop(ctx context.Context) error {
-	k.haltOnce.Do(func() { close(k.halt) })
-	select {
-	case <-k.ended:
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("stopping the kubelet of Node %s: %w", k.id.nodeName, ctx.Err())
-	}
-}
-
-// podInformer watches only the pods of this Node, because a kubelet cannot read others.
-func (k *kubelet) podInformer() (cache.SharedIndexInformer, error) {
-	own := informers.WithTweakListOptions(func(o *metav1.ListOptions) {
-		o.FieldSelector = fields.OneTermEqualSelector("spec.nodeName", k.id.nodeName).String()
+// run sends heartbeats and handles the Node's pods until ctx ends. A running kubelet does not
+// register again after its Node was deleted.
+func (k *kubelet) run(ctx context.Context) {
+	go wait.UntilWithContext(ctx, func(ctx context.Context) {
+		const beat = `{"status":{"conditions":[{"type":"Ready","status":"True","lastHeartbeatTime":%q}]}}`
+		_, _ = k.client.CoreV1().Nodes().PatchStatus(ctx, k.id.nodeName, fmt.Appendf(nil, beat, time.Now().Format(time.RFC3339))) // the next one follows
+	}, heartbeatInterval)
+	own := fields.OneTermEqualSelector("spec.nodeName", k.id.nodeName)
+	_, pods := cache.NewInformerWithOptions(cache.InformerOptions{
+		ListerWatcher: cache.NewListWatchFromClient(k.client.CoreV1().RESTClient(), "pods", metav1.NamespaceAll, own),
+		ObjectType:    &corev1.Pod{},
+		Handler: cache.ResourceEventHandlerFuncs{
+			AddFunc:    func(pod any) { k.sync(ctx, pod.(*corev1.Pod)) },
+			UpdateFunc: func(_, pod any) { k.sync(ctx, pod.(*corev1.Pod)) },
+		},
 	})
-	pods := informers.NewSharedInformerFactoryWithOptions(k.client, 0, own).Core().V1().Pods().Informer()
-	_, err := pods.AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc:    func(pod any) { k.observe(pod.(*corev1.Pod)) },
-		UpdateFunc: func(_, pod any) { k.observe(pod.(*corev1.Pod)) },
-	})
-	if err != nil {
-		return nil, fmt.Errorf("watching the pods of Node %s: %w", k.id.nodeName, err)
-	}
-	return pods, nil
+	pods.RunWithContext(ctx)
 }
 
-func (k *kubelet) sendHeartbeats(ctx context.Context) {
-	ticker := time.NewTicker(k.options.HeartbeatInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			if err := k.heartbeat(ctx); err != nil && ctx.Err() == nil {
-				k.log.Error(err, "Heartbeat failed")
+// sync removes a deleted pod after its containers have ended.
+func (k *kubelet) sync(ctx context.Context, pod *corev1.Pod) {
+	if grace := pod.DeletionGracePeriodSeconds; grace == nil || *grace == 0 {
+		return
+	}
+	options := metav1.DeleteOptions{GracePeriodSeconds: new(int64), Preconditions: metav1.NewUIDPreconditions(string(pod.UID))}
+	go func() {
+		for pause(ctx, k.podKillTime) == nil {
+			err := k.client.CoreV1().Pods(pod.Namespace).Delete(ctx, pod.Name, options)
+			if err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
+				return
 			}
 		}
-	}
+	}()
 }

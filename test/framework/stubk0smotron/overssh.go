@@ -42,7 +42,8 @@ func (r *infrastructureReconciler) joinOverSSH(ctx context.Context, remote, mach
 func (r *infrastructureReconciler) stop(ctx context.Context, remote, machine *unstructured.Unstructured) error {
 	address := stringField(remote, "spec", "address")
 	if r.options.host(address).Kubeconfig == nil {
-		return r.hosts.stop(ctx, address)
+		r.hosts.stop(address)
+		return nil
 	}
 	log := ctrl.LoggerFrom(ctx)
 	config, err := r.workerConfig(ctx, machine)

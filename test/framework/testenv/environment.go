@@ -51,8 +51,6 @@ type Environment struct {
 	Management, Child *controlplane.ControlPlane
 	// Admin and ChildAdmin are cluster administrators of Management and Child.
 	Admin, ChildAdmin client.WithWatch
-	// Hosts are the workstations.
-	Hosts *stubk0smotron.Hosts
 
 	process.Cleanup
 }
@@ -136,7 +134,7 @@ func (l *Environment) startHosts(options stubk0smotron.Options) error {
 	if err != nil {
 		return err
 	}
-	if l.Hosts, err = stubk0smotron.SetupWithManager(mgr, options); err != nil {
+	if err := stubk0smotron.SetupWithManager(mgr, options); err != nil {
 		return err
 	}
 	l.Run(mgr.Start)

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
@@ -69,25 +70,15 @@ func TestImage_IsReproducible(t *testing.T) {
 	require.NotEqual(t, first, hash(build(t, "SOURCE_DATE_EPOCH=1700000000")))
 }
 
-func TestImage_HasOneIndexForAllArchitectures(t *testing.T) {
+func TestImage_ContainsOnlyTheProgramOfEachArchitecture(t *testing.T) {
 	image := build(t)
 	top := read(t, filepath.Join(image, "index.json"))
 	require.Len(t, top.Manifests, 1)
 	require.Equal(t, name, top.Manifests[0].Annotations["io.containerd.image.name"])
-
 	index := read(t, blob(image, top.Manifests[0].Digest))
-	var architectures []string
-	for _, manifest := range index.Manifests {
-		require.Equal(t, "linux", manifest.Platform.OS)
-		architectures = append(architectures, manifest.Platform.Architecture)
-	}
-	require.Equal(t, []string{"amd64", "arm64"}, architectures)
-}
-
-func TestImage_ContainsOnlyTheProgram(t *testing.T) {
-	image := build(t)
-	index := read(t, blob(image, read(t, filepath.Join(image, "index.json")).Manifests[0].Digest))
-	for _, reference := range index.Manifests {
+	require.Len(t, index.Manifests, 2)
+	for i, reference := range index.Manifests {
+		require.Equal(t, []string{"linux/amd64", "linux/arm64"}[i], reference.Platform.OS+"/"+reference.Platform.Architecture)
 		manifest := read(t, blob(image, reference.Digest))
 		require.Len(t, manifest.Layers, 1)
 		require.Equal(t, []string{"5spot-reclaim-agent -rwxr-xr-x for " + reference.Platform.Architecture},

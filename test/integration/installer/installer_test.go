@@ -1,35 +1,87 @@
 package installer
 
 import (
-	"encoding/json"
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
 func TestInstaller(t *testing.T) {
 	s := newEnvironment(t)
-	s.scene("the agent is installed with label and ConfigMap, and uninstalled without the label", installsAndRemoves)
-	s.scene("a new image restarts the agent, a new configuration does not", followsChanges)
-	s.scene("after an update, programs that ran before their entry was added still do not match", keepsWhatRan)
-	s.scene("a rolling update does not uninstall the agent", survivesARollingUpdate)
-	s.scene("deleting the DaemonSet uninstalls the agent", goesWithTheDaemonSet)
-	s.scene("deleting the DaemonSet and the installer's roles uninstalls the agent", goesWithItsRights)
-	s.scene("deleting the Node uninstalls the agent", goesWithTheNode)
-	s.scene("an agent without installer is on standby until its Node exists again", leftBehind)
-	s.scene("the agent of an earlier Node keeps running for the new one", takesOver)
-	s.scene("the command uninstall works without a pod", uninstallsByHand)
-	s.scene("the journal explains the removal after the agent was uninstalled", answersItsOwner)
+	s.scene("the agent follows label, ConfigMap and image", followsChanges)
+	s.scene("deleting the Node uninstalls the agent, and the journal explains the removal", goesWithTheNode)
+	s.scene("an agent without installer waits, serves the next Node, and is uninstalled by hand", leftBehind)
+	s.scene("the next pod completes what a killed one began", continuesAfterKill)
+	s.scene("a masked unit is refused until it is unmasked", respectsMask)
+	for option, message := range map[string]string{"ro": "is not writable", "noexec": "is mounted noexec"} {
+		s.scene("a target that "+message+" is refused", func(s *environment) {
+			s.host.Run("mount", "-t", "tmpfs", "-o", option, "tmpfs", "/usr/local/bin")
+			defer s.host.Run("umount", "/usr/local/bin")
+			s.refuses("/usr/local/bin "+message, "ReclaimAgentHostUnsuitable").stop()
+		})
+	}
+	s.scene("the Node of another machine is refused", func(s *environment) {
+		other := strings.Repeat("0", 32)
+		s.reports(other)
+		s.refuses(fmt.Sprintf("the Node has machine id %q and this host has %q", other, s.host.MachineID()), "ReclaimAgentOtherMachine")
+	})
+	s.scene("deleting the installer's roles and then its DaemonSet uninstalls the agent", func(s *environment) {
+		s.start(image).awaitReady()
+		s.kubectl("delete", "-f", "deploy/node-agent/rbac.yaml", "-f", "deploy/node-agent/daemonset.yaml")
+		s.awaitPristine()
+	})
 }
 
-func answersItsOwner(s *environment) {
-	s.start(image).awaitReady()
-	s.awaitAgent(`"state":"armed"`)
+func followsChanges(s *environment) {
+	p := s.start(image)
+	p.awaitReady()
+	require.Equal(s.t, "enabled", s.show("UnitFileState"))
+	s.awaitAgent(armed)
+
+	before, pid := s.stamps(), s.show("MainPID")
+	p.stop()
+	p = s.start(image)
+	p.awaitReady()
+	require.Equal(s.t, before, s.stamps(), "a rolling update must not change files")
+
+	s.configure("match_comands = []\n")
+	p.awaitRefusal(`reclaim.toml:1: unknown key "match_comands"`)
+	s.awaitWarning("ReclaimAgentConfigRefused")
+	require.Equal(s.t, strings.TrimSpace(java), s.host.Run("cat", reclaim.ConfigPath))
+
+	s.host.Run("cp", "/bin/sleep", "/opt/owned")
+	s.host.Run("systemd-run", "--unit=owned", "/opt/owned", "600")
+	s.configure("match_commands = ['steam', 'owned']\n")
+	s.awaitAgent(`"alreadyRunning":["owned"]`)
+	p.stop()
+	require.Equal(s.t, pid, s.show("MainPID"), "only a new image restarts the agent")
+
+	s.start(nextImage).awaitReady()
+	require.NotEqual(s.t, pid, s.show("MainPID"))
+	require.Equal(s.t, "0", s.show("NRestarts"))
+	s.host.Run("cmp", nextImage, program)
+	s.awaitAgent(`"alreadyRunning":["owned"]`)
+	require.NotContains(s.t, s.node().Annotations, reclaim.AnnotationRequested, "the program ran before its entry was added")
+
+	s.label("null")
+	s.awaitPristine()
+	require.Equal(s.t, "not-found", s.show("LoadState"))
+	s.host.Run("test", "!", "-e", "/run/5spot-reclaim-agent")
+}
+
+// stamps returns the inode and modification time of each file, which change when it is rewritten.
+func (s *environment) stamps() string {
+	return s.host.Run("stat", "--format=%n %i %y", program, unitPath, reclaim.ConfigPath, record)
+}
+
+func goesWithTheNode(s *environment) {
+	s.start(image)
+	s.awaitAgent(armed)
 	s.host.Run(program, "reclaim", "I need the memory")
 	s.awaitAgent(`"state":"requested"`)
 	require.NoError(s.t, s.admin.Delete(s.t.Context(), s.node()))
@@ -38,170 +90,23 @@ func answersItsOwner(s *environment) {
 		s.host.Run("journalctl", "-u", unit, "-p", "warning", "-o", "cat"))
 }
 
-func installsAndRemoves(s *environment) {
-	p := s.start(image)
-	p.awaitReady()
-	require.Equal(s.t, "active", s.show("ActiveState"))
-	require.Equal(s.t, "enabled", s.show("UnitFileState"))
-	s.awaitAgent(`"state":"armed"`)
-
-	before, started := s.stamps(), s.show("ActiveEnterTimestampMonotonic")
-	s.setNode(func(n *corev1.Node) { n.Labels["unrelated"] = "change" }) // triggers another round
-	p.stop()
-	s.start(image).awaitReady()
-	require.Equal(s.t, before, s.stamps(), "a second run must not change files")
-	require.Equal(s.t, started, s.show("ActiveEnterTimestampMonotonic"))
-
-	s.unlabel()
-	s.awaitPristine()
-	require.Equal(s.t, "not-found", s.show("LoadState"))
-}
-
-// stamps returns the inode and modification time of each file, which change when it is rewritten.
-func (s *environment) stamps() map[string]any {
-	s.t.Helper()
-	found := map[string]any{}
-	for _, path := range []string{program, unitPath, reclaim.ConfigPath, record} {
-		info, err := os.Stat(s.host.Path(path))
-		require.NoError(s.t, err)
-		found[path] = []any{info.ModTime(), info.Sys()}
-	}
-	return found
-}
-
-func followsChanges(s *environment) {
-	p := s.start(image)
-	p.awaitReady()
-	pid := s.show("MainPID")
-	s.configure(steam)
-	c, err := reclaim.Parse("", []byte(steam))
-	require.NoError(s.t, err)
-	s.awaitAgent(c.Hash())
-	require.Equal(s.t, pid, s.show("MainPID"))
-
-	s.configure("match_comands = []\n")
-	p.awaitRefusal(`reclaim.toml:1: unknown key "match_comands"`)
-	text, err := os.ReadFile(s.host.Path(reclaim.ConfigPath))
-	require.NoError(s.t, err)
-	require.Equal(s.t, steam, string(text))
-	s.awaitWarning("ReclaimAgentConfigRefused")
-	s.configure(steam)
-	p.awaitReady()
-
-	p.stop()
-	require.Equal(s.t, pid, s.show("MainPID"))
-	p = s.start(nextImage)
-	s.awaitRestart(pid)
-	p.awaitReady()
-	require.Equal(s.t, "0", s.show("NRestarts"))
-	s.isTheSame(nextImage, program)
-}
-
-func keepsWhatRan(s *environment) {
-	p := s.start(image)
-	p.awaitReady()
-	s.awaitAgent(`"state":"armed"`)
-	s.host.Run("cp", "/bin/sleep", "/opt/owned")
-	s.host.Run("systemd-run", "--unit=owned", "/opt/owned", "600")
-	defer s.host.Run("systemctl", "stop", "owned")
-	s.configure("match_commands = [\"steam\", \"owned\"]\n")
-	s.awaitAgent(`"alreadyRunning":["owned"]`)
-
-	pid := s.show("MainPID")
-	p.stop()
-	p = s.start(nextImage)
-	s.awaitRestart(pid)
-	p.awaitReady()
-	s.awaitAgent(`"alreadyRunning":["owned"]`)
-	require.NotContains(s.t, s.node().Annotations, reclaim.AnnotationRequested)
-	s.unlabel()
-	s.awaitPristine()
-	s.host.Run("test", "!", "-e", "/run/5spot-reclaim-agent")
-}
-
-// awaitRestart waits until the unit runs with another main process than before.
-func (s *environment) awaitRestart(pid string) {
-	s.t.Helper()
-	require.Eventually(s.t, func() bool { return s.show("MainPID") != pid && s.show("ActiveState") == "active" }, waitTimeout, poll, "%s", later(s.journal))
-}
-
-func (s *environment) isTheSame(a, b string) {
-	s.t.Helper()
-	s.host.Run("cmp", a, b)
-}
-
-func survivesARollingUpdate(s *environment) {
-	p := s.start(image)
-	p.awaitReady()
-	pid := s.show("MainPID")
-	p.stop()
-	require.Equal(s.t, pid, s.show("MainPID"))
-	require.FileExists(s.t, s.host.Path(record))
-}
-
-func goesWithTheDaemonSet(s *environment) {
-	s.start(image).awaitReady()
-	require.NoError(s.t, s.admin.Delete(s.t.Context(), daemonSet()))
-	s.awaitPristine()
-}
-
-// Like `kubectl delete -k`, this deletes everything at once, beginning with the rights.
-func goesWithItsRights(s *environment) {
-	s.start(image).awaitReady()
-	defer s.grantAgain()
-	for _, o := range rights() {
-		require.NoError(s.t, s.admin.Delete(s.t.Context(), o))
-	}
-	require.NoError(s.t, s.admin.Delete(s.t.Context(), daemonSet()))
-	s.awaitPristine()
-}
-
-// goesWithTheNode checks that the watch on the Node triggers the removal, long before SIGTERM.
-func goesWithTheNode(s *environment) {
-	s.start(image).awaitReady()
-	require.NoError(s.t, s.admin.Delete(s.t.Context(), s.node()))
-	s.awaitPristine()
-}
-
-// leftBehind checks an agent whose pod ended without SIGTERM, and whose label is removed
-// afterwards.
 func leftBehind(s *environment) {
-	p := s.start(image)
-	p.awaitReady()
-	s.awaitAgent(`"state":"armed"`)
-	p.kill()
-	s.unlabel()
-	s.awaitAgent(`"state":"standby"`)
-	s.setNode(func(n *corev1.Node) { n.Labels[reclaim.LabelAgent] = reclaim.LabelAgentEnabled })
-	s.awaitAgent(`"state":"armed"`)
-}
-
-func takesOver(s *environment) {
-	p := s.start(image)
-	p.awaitReady()
-	pid := s.show("MainPID")
-	p.kill()
-	require.NoError(s.t, s.admin.Delete(s.t.Context(), s.node()))
-	_, err := s.lent.Register(s.t.Context())
-	require.NoError(s.t, err)
-	s.reports(s.host.MachineID())
-	s.setNode(func(n *corev1.Node) { n.Labels[reclaim.LabelAgent] = reclaim.LabelAgentEnabled })
-	s.start(image).awaitReady()
-	require.Equal(s.t, pid, s.show("MainPID"))
-
-	text, err := os.ReadFile(s.host.Path(record))
-	require.NoError(s.t, err)
-	var r struct{ NodeUID string }
-	require.NoError(s.t, json.Unmarshal(text, &r))
-	n := s.node()
-	require.NoError(s.t, s.admin.Get(s.t.Context(), client.ObjectKeyFromObject(n), n))
-	require.Equal(s.t, string(n.UID), r.NodeUID)
-}
-
-func uninstallsByHand(s *environment) {
 	require.Contains(s.t, s.host.Run(image, "uninstall"), "nothing to uninstall")
 	p := s.start(image)
+	s.awaitAgent(armed)
+	pid := s.show("MainPID")
+	p.kill()
+	s.label("null")
+	s.awaitAgent(`"state":"standby"`)
+
+	require.NoError(s.t, s.admin.Delete(s.t.Context(), s.node()))
+	s.join()
+	s.awaitAgent(armed)
+	p = s.start(image)
 	p.awaitReady()
+	require.Equal(s.t, pid, s.show("MainPID"))
+	require.Contains(s.t, s.host.Run("cat", record), string(s.node().UID))
+
 	p.kill()
 	require.NoError(s.t, os.WriteFile(s.host.Path(reclaim.ConfigPath), []byte("# mine\n"), 0o644))
 	out := s.host.Run(program, "uninstall")
@@ -209,4 +114,44 @@ func uninstallsByHand(s *environment) {
 	require.Contains(s.t, out, "the agent was uninstalled from this host")
 	require.NoError(s.t, os.Remove(s.host.Path(reclaim.ConfigPath)))
 	s.awaitPristine()
+}
+
+// TestInstaller_ContinuesAfterBeingKilledAtAnyPoint has every point. This one has the real lock and
+// the real systemd.
+func continuesAfterKill(s *environment) {
+	exists := func(path string) bool { _, err := os.Lstat(s.host.Path(path)); return err == nil }
+	s.start(image).killWhen(func() bool { return exists(record) })
+	p := s.start(image)
+	s.awaitAgent(armed)
+
+	p.killWhen(func() bool { return !exists(linkPath) }, func() { s.label("null") })
+	s.start(image)
+	s.awaitPristine()
+	require.Equal(s.t, "inactive", s.show("ActiveState"))
+}
+
+func respectsMask(s *environment) {
+	s.host.Run("systemctl", "mask", unit)
+	s.refuses(unit+" is masked on this host", "ReclaimAgentUnitMasked")
+	s.host.Run("systemctl", "unmask", unit)
+	s.configure(steam) // starts the next round early
+	s.awaitAgent(armed)
+	require.Len(s.t, s.warnings("ReclaimAgentUnitMasked"), 1)
+}
+
+// refuses starts an installer, and checks its message, its event, and that the host is unchanged.
+func (s *environment) refuses(message, reason string) *pod {
+	s.t.Helper()
+	before := s.files()
+	p := s.start(image)
+	p.awaitRefusal(message)
+	s.awaitWarning(reason)
+	s.awaitFiles(before)
+	require.Equal(s.t, "inactive", s.show("ActiveState"))
+	return p
+}
+
+func (s *environment) awaitWarning(reason string) {
+	s.t.Helper()
+	require.Eventually(s.t, func() bool { return len(s.warnings(reason)) == 1 }, waitTimeout, poll, "%s", later(s.journal))
 }

@@ -1,24 +1,26 @@
-// Package manifests tests the manifests of deploy/node-agent with real API servers.
-package manifests
+package integration
 
 import (
-	"context"
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
-	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -26,23 +28,17 @@ const (
 	nodeAgent          = "deploy/node-agent"
 	clusterResourceSet = nodeAgent + "/clusterresourceset"
 	installer          = "5spot-reclaim-agent"
-
-	waitTimeout = 2 * time.Minute
-	poll        = 100 * time.Millisecond
 )
 
-func TestNodeAgent_AppliesWithoutWarnings(t *testing.T) {
-	child := controlplane.ForTest(t, controlplane.Options{})
-	// A server-side dry run requires an existing namespace.
-	kubectl(t, child, "apply", "-f", nodeAgent+"/namespace.yaml")
-	out := kubectl(t, child, "apply", "-k", nodeAgent, "--dry-run=server", "--validate=strict")
-	require.NotContains(t, out, "Warning")
-	require.Contains(t, out, "daemonset.apps/5spot-reclaim-agent created (server dry run)")
-}
+func TestClusterResourceSet_InstallsNodeAgentWithRequiredPermissions(t *testing.T) {
+	l, ctx := newEnvironment(t)
+	require.NotContains(t, kubectl(t, l.Management, "apply -n team-a -k "+clusterResourceSet), "Warning")
+	kubectl(t, l.Management, "label -n team-a cluster "+testenv.Cluster+" 5spot.finos.org/node-agent=enabled")
+	require.Eventually(t, func() bool {
+		return l.ChildAdmin.Get(ctx, client.ObjectKey{Namespace: reclaim.Namespace, Name: installer}, &appsv1.DaemonSet{}) == nil
+	}, waitTimeout, poll, "no DaemonSet in the child cluster")
+	require.NotContains(t, kubectl(t, l.Child, "apply --server-side --force-conflicts --validate=strict -k "+nodeAgent), "Warning")
 
-func TestInstallerRoles_GrantOnlyRequiredPermissions(t *testing.T) {
-	child := controlplane.ForTest(t, controlplane.Options{})
-	kubectl(t, child, "apply", "-k", nodeAgent)
 	for request, want := range map[string]string{
 		"get node/ws-1":    "yes",
 		"watch nodes":      "yes",
@@ -62,7 +58,7 @@ func TestInstallerRoles_GrantOnlyRequiredPermissions(t *testing.T) {
 		"create serviceaccounts/5spot-reclaim-agent --subresource=token -n 5spot-system": "no",
 	} {
 		args := append([]string{"auth", "can-i", "--as=system:serviceaccount:5spot-system:" + installer}, strings.Fields(request)...)
-		out, _ := child.RunKubectl(t.Context(), args...) // kubectl fails if the answer is no
+		out, _ := l.Child.RunKubectl(ctx, args...) // kubectl fails if the answer is no
 		require.Equal(t, want, lastLine(out), request)
 	}
 }
@@ -109,25 +105,32 @@ func TestClusterResourceSet_ContainsNodeAgent(t *testing.T) {
 	require.Equal(t, string(rendered), string(held), "run `make generate`")
 }
 
-func TestClusterResourceSet_InstallsNodeAgentOnLabelledCluster(t *testing.T) {
-	controlplane.Require(t)
-	l, err := testenv.Start(t.Context(), testenv.Options{Hosts: &stubk0smotron.Options{}})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, l.Stop()) })
-
-	require.NotContains(t, kubectl(t, l.Management, "apply", "-n", testenv.Namespace, "-k", clusterResourceSet), "Warning")
-	kubectl(t, l.Management, "label", "-n", testenv.Namespace, "cluster", testenv.Cluster, "5spot.finos.org/node-agent=enabled")
-	key := client.ObjectKey{Namespace: "5spot-system", Name: installer}
-	require.Eventually(t, func() bool {
-		return l.ChildAdmin.Get(context.Background(), key, &appsv1.DaemonSet{}) == nil
-	}, waitTimeout, poll, "no DaemonSet in the child cluster")
-}
-
-func kubectl(t *testing.T, on *controlplane.ControlPlane, args ...string) string {
-	t.Helper()
-	out, err := on.RunKubectl(t.Context(), args...)
-	require.NoError(t, err)
-	return out
-}
-
 func lastLine(text string) string { return text[strings.LastIndex(text, "\n")+1:] }
+
+// The controller uses server-side apply, so it neither removes nor overwrites labels of others.
+func TestAgentLabel_KeepsLabelsOfOtherManagers(t *testing.T) {
+	l, ctx := newEnvironment(t)
+	sm := testenv.ScheduledMachine("labelled", "10.0.3.1")
+	active(t, l, sm)
+	kata := `{"apiVersion":"v1","kind":"Node","metadata":{"name":"labelled","labels":{"kata":"true"}}}`
+	require.NoError(t, l.ChildAdmin.Patch(ctx, childNode(t, l, sm.Name), client.RawPatch(types.ApplyPatchType, []byte(kata)), client.FieldOwner("kata-deploy")))
+	for _, step := range []struct{ byHand, reason, left string }{
+		{"-", v1alpha1.ReasonInstalling, ""},
+		{"=enabled", v1alpha1.ReasonInstalling, "enabled"},
+		{"=never", v1alpha1.ReasonLabelRefused, "never"},
+	} {
+		kubectl(t, l.Child, "label --overwrite node labelled "+reclaim.LabelAgent+step.byHand)
+		patchSpec(t, l, sm, `{"killIfCommands":["java"]}`)
+		awaitCondition(t, l, sm, v1alpha1.ConditionAgentReady, metav1.ConditionFalse, step.reason)
+		require.Equal(t, cmp.Or(step.left, "enabled"), childNode(t, l, sm.Name).Labels[reclaim.LabelAgent])
+
+		patchSpec(t, l, sm, `{"killIfCommands":null}`)
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			node := childNode(t, l, sm.Name)
+			require.Nil(c, meta.FindStatusCondition(read(t, l, sm).Status.Conditions, v1alpha1.ConditionAgentReady))
+			require.NotContains(c, node.Annotations, reclaim.LabelProjectedBy)
+			require.Equal(c, step.left, node.Labels[reclaim.LabelAgent])
+			require.Equal(c, "true", node.Labels["kata"])
+		}, waitTimeout, poll)
+	}
+}

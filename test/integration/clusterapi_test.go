@@ -1,0 +1,110 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
+	"5spot.finos.org/node-reclaim/test/framework/testenv"
+)
+
+// providerObjects returns the bootstrap and the infrastructure object of a ScheduledMachine.
+func providerObjects(t *testing.T, sm *v1alpha1.ScheduledMachine) []*unstructured.Unstructured {
+	t.Helper()
+	bootstrap, err := capi.Bootstrap(sm)
+	require.NoError(t, err)
+	infrastructure, err := capi.Infrastructure(sm)
+	require.NoError(t, err)
+	return []*unstructured.Unstructured{bootstrap, infrastructure}
+}
+
+// If the API server rejects the Machine, its bootstrap and infrastructure objects have no owner
+// that would delete them.
+func TestDeletion_DeletesObjectsWithoutMachine(t *testing.T) {
+	l, ctx := newEnvironment(t)
+	sm := testenv.ScheduledMachine("orphans", "10.0.10.1")
+	sm.Spec.MachineTemplate = &v1alpha1.MachineTemplate{Labels: map[string]string{"example.org/team": "not a label's value"}}
+	create(t, l, sm)
+	awaitPhase(t, l, sm, v1alpha1.PhaseError)
+	kubectl(t, l.Management, "get -n team-a k0sworkerconfig/orphans remotemachine/orphans")
+	remove(t, l, sm)
+	for _, object := range providerObjects(t, sm) {
+		require.True(t, apierrors.IsNotFound(l.Admin.Get(ctx, client.ObjectKeyFromObject(object), object)), object.GetKind())
+	}
+}
+
+// The Machine is not replaced, and emergency removal works for it.
+func TestMigration_OfMachineOfRustVersion(t *testing.T) {
+	l, ctx := newEnvironment(t)
+	sm := testenv.ScheduledMachine("rust", "10.0.10.2", "java")
+	sm.Spec.ClusterName = "old"
+	create(t, l, sm)
+	awaitPhase(t, l, sm, v1alpha1.PhasePending) // without the Cluster, the controller creates no Machine
+	machine := capi.Machine(sm, capi.V1Beta2)
+	for _, object := range append(providerObjects(t, sm), machine) {
+		object.SetAnnotations(nil)
+		object.SetLabels(nil)
+		object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(sm, v1alpha1.GroupVersion.WithKind("ScheduledMachine"))})
+		require.NoError(t, l.Admin.Create(ctx, object))
+	}
+	require.NoError(t, stubk0smotron.CreateCluster(ctx, l.Admin, client.ObjectKey{Namespace: sm.Namespace, Name: "old"}, l.Child.Kubeconfig))
+	awaitPhase(t, l, sm, v1alpha1.PhaseActive)
+	got := machineOf(t, l, sm.Name)
+	require.Equal(t, machine.GetUID(), got.GetUID())
+	require.Contains(t, got.GetAnnotations(), capi.ExcludeDrainAnnotation)
+	require.True(t, capi.OwnedBy(got, sm))
+	require.Nil(t, metav1.GetControllerOf(got))
+	for _, object := range providerObjects(t, sm) {
+		require.NoError(t, l.Admin.Get(ctx, client.ObjectKeyFromObject(object), object))
+		require.Equal(t, "Machine", metav1.GetControllerOf(object).Kind, "Cluster API adopts the objects that its Machine refers to")
+		require.True(t, capi.OwnedBy(object, sm))
+	}
+	reclaimMachine(t, l, sm, request...)
+}
+
+// Cluster API deletes the Machines of a deleted Cluster without grace period and drain.
+func TestDeletedCluster_RemovesMachine(t *testing.T) {
+	l, ctx := newEnvironment(t)
+	sm := testenv.ScheduledMachine("deleted", "10.0.10.3")
+	sm.Spec.ClusterName = "deleted"
+	require.NoError(t, stubk0smotron.CreateCluster(ctx, l.Admin, client.ObjectKeyFromObject(sm), l.Child.Kubeconfig))
+	active(t, l, sm)
+	kubectl(t, l.Management, "delete cluster deleted -n team-a --timeout=2m")
+	require.Eventually(t, func() bool {
+		return read(t, l, sm).Status.Message == "Cluster deleted does not exist; the Machine is created when it does"
+	}, waitTimeout, poll)
+	require.Nil(t, machineOf(t, l, sm.Name))
+}
+
+func TestDrain_WaitsForBudgetUntilRuleSkipsPods(t *testing.T) {
+	l, ctx := newEnvironment(t)
+	sm := testenv.ScheduledMachine("drained", "10.0.10.4")
+	active(t, l, sm)
+	patchSpec(t, l, sm, `{"schedule":{"enabled":false},"gracefulShutdownTimeout":"0s","nodeDrainTimeout":"1h"}`)
+	awaitCondition(t, l, sm, v1alpha1.ConditionShuttingDown, metav1.ConditionTrue, v1alpha1.ReasonDraining,
+		"The disruption budget app-10.0.10.4 needs 3 healthy pods and has 3 currently: default/")
+
+	rule := &unstructured.Unstructured{}
+	require.NoError(t, yaml.Unmarshal([]byte(`
+metadata: {namespace: team-a, name: skip}
+spec:
+  drain: {behavior: Skip}
+  machines:
+    - selector: {matchLabels: {`+v1alpha1.ScheduledMachineLabel+`: drained}}
+  pods:
+    - selector: {matchLabels: {app: 10.0.10.4}}
+      namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: default}}
+`), &rule.Object))
+	rule.SetGroupVersionKind(capi.V1Beta2.DrainRuleKind())
+	require.NoError(t, l.Admin.Create(ctx, rule))
+	awaitPhase(t, l, sm, v1alpha1.PhaseDisabled)
+	require.Empty(t, childNode(t, l, sm.Name).UID)
+}

@@ -1,0 +1,87 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+func (d desk) awaitAgentRemoved() {
+	d.t.Helper()
+	d.await("ConfigMap, label and annotations of the agent are gone", func() bool {
+		n := d.Node()
+		return d.AgentConfig() == nil && n.Labels[reclaim.LabelAgent]+n.Annotations[reclaim.LabelProjectedBy]+n.Annotations[reclaim.AnnotationAgentState] == ""
+	})
+}
+
+func TestAgentConfig_FollowsKillIfCommands(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.add("").awaitCondition("AgentReady=False/Installing", "")
+		d.AwaitLent(time.Minute)
+		d.awaitCondition("AgentReady=True/Armed", "")
+		require.Contains(t, d.AgentConfig().Data[reclaim.ConfigKey], "ScheduledMachine team-a/ws-1")
+
+		d.Start("steam")
+		d.spec(`"killIfCommands":["idea","steam"]`)
+		d.awaitCondition("AgentReady=False/ConfigPending", "")
+		d.awaitCondition("AgentReady=True/AlreadyRunning", `Already running on ws-1: ["steam"`)
+		d.staysIn()
+		d.requireEvents(1, "AlreadyRunning")
+
+		d.annotateNode(reclaim.AnnotationAgentState, "all is well")
+		d.awaitCondition("AgentReady=False/StateUnreadable", "")
+		d.w.ChildDown()
+		d.spec(specNoAgent)
+		d.awaitCondition("AgentReady=Unknown/"+v1alpha1.ReasonUnreachable, "")
+		d.w.ChildUp()
+		d.awaitAgentRemoved()
+		d.awaitCondition("AgentReady=/", "")
+		d.staysIn()
+	})
+}
+
+func TestAgentConfig_RepairsDrift(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		namespace := &corev1.Namespace{}
+		state := func() []any {
+			d.w.Pass(10 * time.Second)
+			require.NoError(t, d.w.Child.Get(t.Context(), client.ObjectKey{Name: reclaim.Namespace}, namespace))
+			require.NotNil(t, d.AgentConfig())
+			return []any{d.AgentConfig().Data, d.AgentConfig().Labels, d.Node().Labels[reclaim.LabelAgent], namespace.Labels[reclaim.PodSecurityLabel]}
+		}
+		want := state()
+		for _, object := range []client.Object{d.AgentConfig(), d.Node(), namespace} {
+			d.patch(d.w.Child, object, `{"metadata":{"labels":null}}`)
+			require.Equal(t, want, state())
+		}
+		d.patch(d.w.Child, d.AgentConfig(), `{"data":{"reclaim.toml":"match_commands = []"}}`)
+		require.Equal(t, want, state())
+		require.NoError(t, d.w.Child.Delete(t.Context(), d.AgentConfig().DeepCopy()))
+		require.Equal(t, want, state())
+	})
+}
+
+func TestAgentConfig_RemovedIfMachineWasDeletedDuringOutage(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		d.other("ws-2").add(specDisabled) // keeps the cluster connected
+		foreign := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
+			Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName("ws-3"), Labels: map[string]string{reclaim.LabelProjectedBy: "other"},
+		}}
+		require.NoError(t, d.w.Child.Create(t.Context(), foreign))
+		d.w.StopController()
+		d.patch(d.w.Management, d.SM(), `{"metadata":{"finalizers":null}}`)
+		d.delete()
+		d.w.StartController(sim.Flags{})
+		d.awaitAgentRemoved()
+		d.staysIn()
+		require.NotNil(t, d.other("ws-3").AgentConfig(), "the ConfigMap of another management cluster")
+	})
+}

@@ -1,0 +1,220 @@
+// Package scenarios tests the controller's behaviour in the virtual time of test/sim.
+package scenarios
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+// desk is a host in its world, with the steps that scenarios share. Each wait lasts a minute.
+type desk struct {
+	*sim.Host
+	t *testing.T
+	w *sim.World
+}
+
+// withDesk runs a scenario with the host ws-1, which has no ScheduledMachine yet.
+func withDesk(t *testing.T, scenario func(*testing.T, desk)) {
+	t.Helper()
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		enforceRole(t, w)
+		scenario(t, desk{w.Host("ws-1"), t, w})
+	})
+}
+
+// withLent runs a scenario in which ws-1 is lent. spec has JSON members for its ScheduledMachine.
+func withLent(t *testing.T, spec string, scenario func(*testing.T, desk)) {
+	t.Helper()
+	withDesk(t, func(t *testing.T, d desk) {
+		d.add(spec).AwaitLent(5 * time.Minute)
+		scenario(t, d)
+	})
+}
+
+// eachLent runs each case like withLent, in a world of its own.
+func eachLent[Case any](t *testing.T, spec string, cases map[string]Case, scenario func(*testing.T, desk, Case)) {
+	for name, c := range cases {
+		t.Run(name, func(t *testing.T) { withLent(t, spec, func(t *testing.T, d desk) { scenario(t, d, c) }) })
+	}
+}
+
+// enforceRole fails the test at a request that the controller's ClusterRole does not allow.
+func enforceRole(t *testing.T, w *sim.World) {
+	role := &rbacv1.ClusterRole{}
+	readManifest(t, "deploy/controller/rbac/role.yaml", role)
+	w.Intercept(func(r sim.Request) sim.Answer {
+		resource := strings.TrimSuffix(strings.ToLower(r.Kind.Kind)+"s/"+r.Subresource, "/")
+		assert.True(t, r.Child || slices.ContainsFunc(role.Rules, func(rule rbacv1.PolicyRule) bool {
+			return slices.Contains(rule.APIGroups, r.Kind.Group) && slices.Contains(rule.Resources, resource) && slices.Contains(rule.Verbs, r.Verb)
+		}), "the ClusterRole forbids %s", r)
+		return sim.Answer{}
+	})
+}
+
+func readManifest(t *testing.T, path string, into any) {
+	data, err := os.ReadFile("../../" + path)
+	require.NoError(t, err)
+	require.NoError(t, yaml.UnmarshalStrict(data, into))
+}
+
+// Members of a spec.
+const (
+	specClosed   = `"schedule":{"daysOfWeek":["sun"]}`
+	specOpen     = `"schedule":{"daysOfWeek":["mon","tue"],"hoursOfDay":["0-23"],"enabled":true,"timezone":"UTC","cron":null}`
+	specDisabled = `"schedule":{"enabled":false}`
+	specInvalid  = `"schedule":{"timezone":"Mars/Phobos"}`
+	specKill     = `"killSwitch":true`
+	specNoGrace  = `"gracefulShutdownTimeout":"0s"`
+	specNoAgent  = `"killIfCommands":null`
+	specHostname = `"bootstrapSpec":{"spec":{"useSystemHostname":true}}`
+	specTainted  = `"nodeTaints":[{"key":"lent","value":"1","effect":"NoSchedule"}]`
+)
+
+// other returns another host of the world.
+func (d desk) other(name string) desk { return desk{d.w.Host(name), d.t, d.w} }
+
+// add creates the ScheduledMachine.
+func (d desk) add(spec string) desk {
+	d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.DaysOfWeek = []string{"mon", "tue"} })
+	d.spec(spec)
+	return d
+}
+
+// spec merges JSON members into the spec.
+func (d desk) spec(members string) { d.patch(d.w.Management, d.SM(), `{"spec":{`+members+`}}`) }
+
+func (d desk) patch(c client.Client, object client.Object, patch string) {
+	d.t.Helper()
+	d.Note("administrator: patches %s", patch)
+	require.NoError(d.t, c.Patch(d.t.Context(), object.DeepCopyObject().(client.Object), client.RawPatch(types.MergePatchType, []byte(patch))))
+}
+
+// annotate sets an annotation in the management cluster to a JSON value.
+func (d desk) annotate(object client.Object, key, value string) {
+	d.patch(d.w.Management, object, fmt.Sprintf(`{"metadata":{"annotations":{%q:%s}}}`, key, value))
+}
+
+func (d desk) annotateNode(key, value string) {
+	d.EditNode(func(n *corev1.Node) { metav1.SetMetaDataAnnotation(&n.ObjectMeta, key, value) })
+}
+
+// request stores a request like the shell tool. No program runs that would prevent the next join.
+func (d desk) request() { d.annotateNode(reclaim.AnnotationRequested, "true") }
+
+// reclaim requests a removal, and waits until it is complete.
+func (d desk) reclaim() *v1alpha1.ReclaimStatus {
+	d.t.Helper()
+	d.request()
+	d.w.Await("the Node is gone", time.Second, d.nodeGone)
+	d.awaitOut(v1alpha1.PhaseDisabled)
+	return d.SM().Status.Reclaim
+}
+
+func (d desk) delete() { require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.SM().DeepCopy())) }
+
+// register creates a Node with the host's name.
+func (d desk) register(node *corev1.Node) {
+	node.ObjectMeta = metav1.ObjectMeta{Name: d.Name, Labels: node.Labels, Annotations: node.Annotations}
+	require.NoError(d.t, d.w.Child.Create(d.t.Context(), node))
+}
+
+// blockEvictions creates a PodDisruptionBudget that allows none.
+func (d desk) blockEvictions() {
+	require.NoError(d.t, d.w.Child.Create(d.t.Context(), &policyv1.PodDisruptionBudget{
+		ObjectMeta: metav1.ObjectMeta{Namespace: sim.PodNamespace, Name: "budget"},
+		Spec:       policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}},
+	}))
+}
+
+// beginDrain ends the schedule, and waits for a drain that is blocked.
+func (d desk) beginDrain() {
+	d.t.Helper()
+	d.blockEvictions()
+	d.spec(specClosed + "," + specNoGrace)
+	d.awaitCondition("ShuttingDown=True/Draining", "pods left: 3")
+}
+
+// forbid refuses the controller's requests of one kind, such as "delete Node".
+func (d desk) forbid(request string) (allow func()) {
+	return d.w.Intercept(func(r sim.Request) (a sim.Answer) {
+		if r.String() == request {
+			a.Refuse = apierrors.NewForbidden(schema.GroupResource{}, r.Key.Name, errors.New("denied by a policy"))
+		}
+		return a
+	})
+}
+
+func (d desk) nodeGone() bool { return d.Node() == nil }
+
+func (d desk) machineDeleted() bool {
+	return d.Machine() == nil || d.Machine().GetDeletionTimestamp() != nil
+}
+
+func (d desk) await(what string, holds func() bool) {
+	d.t.Helper()
+	d.w.Await(what, time.Minute, holds)
+}
+
+// awaitCondition waits for "Type=Status/Reason" with a message that contains the text. "Type=/"
+// means that there is no such condition.
+func (d desk) awaitCondition(want, text string) {
+	d.t.Helper()
+	kind, _, _ := strings.Cut(want, "=")
+	d.await(fmt.Sprintf("%s has %s %q", d.Name, want, text), func() bool {
+		c := d.Condition(kind)
+		return kind+"="+string(c.Status)+"/"+c.Reason == want && strings.Contains(c.Message, text)
+	})
+}
+
+// awaitOut waits for a phase, and until nothing of the machine is left. The phase of a
+// ScheduledMachine that is gone is "".
+func (d desk) awaitOut(phase v1alpha1.Phase) {
+	d.t.Helper()
+	d.AwaitPhase(phase, time.Minute)
+	d.await("Machine, Node, pods, ConfigMap and k0s are gone", func() bool {
+		return d.Machine() == nil && d.RemoteMachine() == nil && d.WorkerConfig() == nil && d.nodeGone() && d.AgentConfig() == nil &&
+			d.Clean() && !slices.ContainsFunc(d.Pods(), func(p *corev1.Pod) bool { return len(p.Finalizers) == 0 })
+	})
+}
+
+func (d desk) staysOut() {
+	d.t.Helper()
+	d.w.Always(d.Name+" has no Machine", 10*time.Minute, func() bool { return d.Machine() == nil })
+}
+
+func (d desk) staysIn() {
+	d.t.Helper()
+	d.w.Always(d.Name+" keeps its Machine, Node and pods", 4*time.Minute, func() bool {
+		return !d.machineDeleted() && !d.nodeGone() && !d.Node().Spec.Unschedulable && d.Containers() == d.Capacity
+	})
+}
+
+// requireEvents checks how many events have each of the reasons.
+func (d desk) requireEvents(count int, reasons ...string) {
+	d.t.Helper()
+	d.w.Pass(time.Second)
+	for _, reason := range reasons {
+		require.Len(d.t, d.Events()[reason], count, reason)
+	}
+}

@@ -1,0 +1,175 @@
+package scenarios
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+func TestSchedule_MachineFollowsItThroughAllPhases(t *testing.T) {
+	withLent(t, `"schedule":{"hoursOfDay":["19","21"]}`, func(t *testing.T, d desk) {
+		d.AwaitPhase(v1alpha1.PhaseShuttingDown, time.Hour)
+		require.WithinDuration(t, sim.Monday().Add(time.Hour), time.Now(), 2*time.Second)
+		d.w.Always("the pods run during the grace period", 5*time.Minute, func() bool { return d.Containers() == 3 })
+		d.awaitOut(v1alpha1.PhaseInactive)
+		d.awaitCondition("AgentReady=False/NoNode", "")
+		d.requireEvents(1, "Pending", "Active", "ShuttingDown", "Inactive")
+		require.Nil(t, d.SM().Status.Shutdown)
+
+		d.AwaitLent(time.Hour)
+		require.Equal(t, 21, time.Now().UTC().Hour())
+		d.spec(specDisabled + "," + specNoGrace)
+		d.AwaitPhase(v1alpha1.PhaseShuttingDown, time.Second)
+		d.awaitOut(v1alpha1.PhaseDisabled)
+	})
+}
+
+func TestShutdown_IsInterrupted(t *testing.T) {
+	stages := map[string]func(desk){
+		"in the grace period": func(d desk) {
+			d.spec(specClosed)
+			d.awaitCondition("ShuttingDown=True/GracePeriod", "The drain of Node")
+		},
+		"in the drain": desk.beginDrain,
+		"in the drain of the next leader": func(d desk) {
+			d.beginDrain()
+			before := d.SM().Status.Shutdown
+			d.w.KillLeader()
+			d.w.Pass(time.Minute)
+			require.Equal(d.t, before, d.SM().Status.Shutdown)
+			require.True(d.t, d.Node().Spec.Unschedulable)
+		},
+	}
+	for name, interrupt := range map[string]func(desk){
+		"by the owner":       func(d desk) { d.Start(sim.Program); d.awaitOut(v1alpha1.PhaseDisabled) },
+		"by the kill switch": func(d desk) { d.spec(specKill); d.awaitOut(v1alpha1.PhaseTerminated) },
+		"by the schedule": func(d desk) {
+			d.spec(specOpen)
+			d.AwaitLent(time.Second)
+			d.staysIn()
+			d.awaitCondition("ShuttingDown=/", "")
+			require.Nil(d.t, d.SM().Status.Shutdown)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			eachLent(t, "", stages, func(_ *testing.T, d desk, reach func(desk)) {
+				reach(d)
+				d.w.Always("the agent stays armed", 30*time.Second, d.Armed)
+				interrupt(d)
+			})
+		})
+	}
+}
+
+func TestShutdown_KeepsCordonOfAdministrator(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		d.patch(d.w.Child, d.Node(), `{"spec":{"unschedulable":true}}`)
+		d.w.Pass(time.Second)
+		d.beginDrain()
+		d.spec(specOpen)
+		d.awaitCondition("ShuttingDown=/", "")
+		require.True(t, d.Node().Spec.Unschedulable)
+	})
+}
+
+func TestDrain_EndsAtItsTimeout(t *testing.T) {
+	eachLent(t, specNoGrace, map[string]func(desk){
+		"with a PodDisruptionBudget": desk.beginDrain,
+		"without the child cluster": func(d desk) {
+			d.w.ChildDown()
+			d.spec(specClosed)
+			d.awaitCondition("ShuttingDown=True/NotConnected", "Node ws-1 cannot be drained")
+		},
+	}, func(t *testing.T, d desk, block func(desk)) {
+		end := time.Now().Add(5 * time.Minute)
+		block(d)
+		d.w.Await("the Machine is deleted", time.Hour, d.machineDeleted)
+		require.WithinDuration(t, end, time.Now(), 15*time.Second)
+		d.w.ChildUp()
+		d.awaitOut(v1alpha1.PhaseInactive)
+		d.requireEvents(1, v1alpha1.ReasonDrainTimedOut)
+	})
+}
+
+func TestShutdown_ReportsDeletionHook(t *testing.T) {
+	withLent(t, specNoGrace, func(_ *testing.T, d desk) {
+		const hook = "pre-terminate.delete.hook.machine.cluster.x-k8s.io/backup"
+		d.annotate(d.Machine(), hook, `""`)
+		d.spec(specClosed)
+		d.awaitCondition("ShuttingDown=True/DeletionHook", hook)
+		d.w.Always("the clean-up waits for the hook", time.Minute, func() bool { return !d.Clean() })
+		d.annotate(d.Machine(), hook, "null")
+		d.awaitOut(v1alpha1.PhaseInactive)
+	})
+}
+
+// k0smotron never releases a RemoteMachine that is deleted before its Machine has bootstrap data.
+func TestShutdown_WaitsForBootstrapDataUnlikeKillSwitch(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.add(specNoGrace).await("the Machine has a finalizer", func() bool { return d.Machine() != nil && d.Machine().GetFinalizers() != nil })
+		d.annotate(d.Machine(), "cluster.x-k8s.io/paused", `""`)
+		d.spec(specClosed)
+		d.awaitCondition("ShuttingDown=True/WaitingForBootstrap", "Waiting for the bootstrap data of K0sWorkerConfig ws-1")
+		require.False(t, d.machineDeleted())
+
+		d.spec(specKill)
+		d.w.Await("the Machine is deleted", time.Second, d.machineDeleted)
+		d.awaitCondition("ShuttingDown=True/Paused", "")
+		d.requireEvents(1, v1alpha1.ReasonDeletedBeforeBootstrap)
+		d.annotate(d.Machine(), "cluster.x-k8s.io/paused", "null")
+		d.awaitOut(v1alpha1.PhaseTerminated)
+	})
+}
+
+func TestDeletion_InEveryPhase(t *testing.T) {
+	for phase, spec := range map[v1alpha1.Phase]string{
+		"Pending": "", "Active": "", "ShuttingDown": specClosed, "Inactive": specClosed, "Disabled": specDisabled,
+		"Terminated": specKill, "Error": specInvalid,
+	} {
+		t.Run(string(phase), func(t *testing.T) {
+			withDesk(t, func(_ *testing.T, d desk) {
+				if d.add(specNoGrace); spec != "" {
+					d.AwaitLent(2 * time.Minute)
+					d.spec(spec)
+				}
+				d.AwaitPhase(phase, time.Minute)
+				d.delete()
+				d.awaitOut("")
+			})
+		})
+	}
+}
+
+func TestPausedCluster_DelaysScheduleButNotOwner(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		pause := func(paused bool) {
+			d.patch(d.w.Management, d.w.Cluster(), fmt.Sprintf(`{"spec":{"paused":%t}}`, paused))
+		}
+		pause(true)
+		d.add(specNoGrace).staysOut()
+		require.Contains(t, d.SM().Status.Message, "Cluster lab is paused, so no machine is created")
+		pause(false)
+		second := d.other("ws-2").add(specNoGrace)
+		d.AwaitLent(2 * time.Minute)
+		second.AwaitLent(time.Minute)
+
+		pause(true)
+		d.w.Pass(time.Second)
+		second.spec(specClosed)
+		second.awaitCondition("ShuttingDown=True/Paused", "Cluster lab is paused, so the machine is not removed")
+		second.staysIn()
+		d.Start(sim.Program)
+		d.awaitCondition("ShuttingDown=True/Paused", "the host is not cleaned")
+		require.Nil(t, d.Node())
+		require.Nil(t, d.RemoteMachine().GetDeletionTimestamp())
+
+		pause(false)
+		d.awaitOut(v1alpha1.PhaseDisabled)
+		second.awaitOut(v1alpha1.PhaseInactive)
+	})
+}

@@ -1,0 +1,104 @@
+package scenarios
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+// noSchedule returns taints in the format key=value.
+func noSchedule(pairs ...string) (taints []v1alpha1.NodeTaint) {
+	for _, pair := range pairs {
+		key, value, _ := strings.Cut(pair, "=")
+		taints = append(taints, v1alpha1.NodeTaint{Key: key, Value: value, Effect: corev1.TaintEffectNoSchedule})
+	}
+	return taints
+}
+
+func (d desk) specTaints(pairs ...string) {
+	d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule(pairs...) })
+}
+
+// taintNode replaces the Node's taints, like an administrator.
+func (d desk) taintNode(pairs ...string) {
+	taints, err := json.Marshal(noSchedule(pairs...))
+	require.NoError(d.t, err)
+	d.patch(d.w.Child, d.Node(), fmt.Sprintf(`{"spec":{"taints":%s}}`, taints))
+}
+
+// awaitTaints gives the controller a minute, and checks the Node's taints.
+func (d desk) awaitTaints(want ...string) {
+	d.t.Helper()
+	d.w.Pass(time.Minute)
+	var got []string
+	for _, taint := range d.Node().Spec.Taints {
+		got = append(got, strings.TrimSuffix(taint.ToString(), ":NoSchedule"))
+	}
+	require.ElementsMatch(d.t, want, got)
+}
+
+func TestTaints_FollowSpec(t *testing.T) {
+	withLent(t, specTainted, func(t *testing.T, d desk) {
+		d.awaitCondition("NodeTainted=True/"+v1alpha1.ReasonTaintsApplied, "")
+		d.taintNode()
+		d.awaitTaints("lent=1")
+		d.taintNode("lent=changed", "admin")
+		d.awaitTaints("lent=1", "admin")
+		d.specTaints("lent=2")
+		d.awaitTaints("lent=2", "admin")
+
+		earlier := &v1alpha1.ScheduledMachine{}
+		readManifest(t, "testdata/scheduledmachines/tainted.yaml", earlier)
+		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = earlier.Spec.NodeTaints })
+		d.awaitTaints("example.org/shared:PreferNoSchedule", "workload:NoExecute", "workload=batch", "admin")
+		d.specTaints()
+		d.awaitTaints("admin")
+		d.awaitCondition("NodeTainted=True/"+v1alpha1.ReasonNoTaints, "")
+	})
+}
+
+func TestTaints_KeepTaintOfAdministrator(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		d.taintNode("lent=admin", "equal")
+		d.awaitTaints("lent=admin", "equal")
+		d.specTaints("lent=1", "equal", "free")
+		d.awaitTaints("lent=admin", "equal", "free")
+		d.awaitCondition("TaintOwnershipConflict=True/ValueDiffers", `lent:NoSchedule is "admin" on the Node and "1" in spec.nodeTaints`)
+		d.awaitCondition("Ready=False/TaintOwnershipConflict", "")
+		require.Equal(t, noSchedule("free"), d.SM().Status.AppliedNodeTaints)
+		d.taintNode("lent=admin", "equal", "free", "another")
+		d.requireEvents(1, "TaintOwnershipConflict")
+
+		d.taintNode("equal", "free")
+		d.awaitTaints("lent=1", "equal", "free")
+		d.awaitCondition("TaintOwnershipConflict=/", "")
+		d.specTaints()
+		d.awaitTaints("equal")
+	})
+}
+
+// The recorded taints belong to the deleted Node. On a new one, a taint with their key belongs to
+// the administrator.
+func TestReplacedNode_GetsTaintsAndAgent(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.Break(sim.NoGuard) // it would clean a host whose Node was deleted
+		d.add("").AwaitLent(2 * time.Minute)
+		d.specTaints("lent=1", "free")
+		d.awaitTaints("lent=1", "free")
+		old := d.Node().DeepCopy()
+		require.NoError(t, d.w.Child.Delete(t.Context(), old))
+		d.register(&corev1.Node{Spec: corev1.NodeSpec{ProviderID: old.Spec.ProviderID}, Status: old.Status})
+		d.taintNode("lent=admin")
+		d.awaitTaints("lent=admin", "free")
+		require.Equal(t, d.Node().UID, d.SM().Status.NodeRef.UID)
+		require.True(t, d.Armed())
+	})
+}
