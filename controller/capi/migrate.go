@@ -24,7 +24,8 @@ func Migrate(object *unstructured.Unstructured, sm *v1alpha1.ScheduledMachine) b
 	object.SetOwnerReferences(refs)
 	marked := newObject(sm, object.GroupVersionKind())
 	if object.GroupVersionKind().GroupKind() == (schema.GroupKind{Group: Group, Kind: "Machine"}) {
-		marked.SetAnnotations(merge(marked.GetAnnotations(), creationAnnotations(sm)))
+		// Its infrastructure object has no clean-up commands, so a removal has to wait for the kubelet.
+		marked.SetAnnotations(merge(marked.GetAnnotations(), creationAnnotations(sm), map[string]string{v1alpha1.CleansPodsAnnotation: "false"}))
 	}
 	object.SetLabels(merge(object.GetLabels(), marked.GetLabels()))
 	object.SetAnnotations(merge(object.GetAnnotations(), marked.GetAnnotations()))

@@ -22,6 +22,9 @@ func TestMigrate_MigratesObjectsOfRustVersion(t *testing.T) {
 		require.True(t, Migrate(old, sm), want.GetKind())
 		annotations := merge(want.GetAnnotations(), map[string]string{"example.org/a": "b"})
 		delete(annotations, v1alpha1.TemplateHashAnnotation) // the template of the old object is unknown
+		if want.GetKind() == "Machine" {
+			annotations[v1alpha1.CleansPodsAnnotation] = "false"
+		}
 		require.Equal(t, annotations, old.GetAnnotations(), want.GetKind())
 		require.Equal(t, want.GetLabels(), old.GetLabels(), want.GetKind())
 		require.Len(t, old.GetOwnerReferences(), 1, want.GetKind())

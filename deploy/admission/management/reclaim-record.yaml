@@ -14,7 +14,7 @@ spec:
   matchConstraints:
     resourceRules:
       - apiGroups: ["5spot.finos.org"]
-        apiVersions: ["v1alpha1"]
+        apiVersions: ["v1alpha1", "v1beta1"]
         operations: ["UPDATE"]
         resources: ["scheduledmachines/status"]
   matchConditions:

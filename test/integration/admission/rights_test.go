@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
@@ -86,6 +88,7 @@ func as(t *testing.T, config *rest.Config) client.Client {
 func TestTemplateRights_RequireRightsOfUser(t *testing.T) {
 	m := startManagement(t)
 	t.Run("creating requires the rights for the templates", m.testCreate)
+	t.Run("a reference requires the right to read", m.testReferences)
 	sm := scheduledMachine()
 	sm.Name = "lent"
 	sm.Spec.KillIfCommands = []string{"idea"}
@@ -120,6 +123,7 @@ func allowedPatches() map[string]string {
 	return map[string]string{
 		"schedule.enabled":  `{"spec":{"schedule":{"enabled":false}}}`,
 		"schedule.except":   `{"spec":{"schedule":{"except":["2026-12-24"]}}}`,
+		"enabled":           `{"spec":{"enabled":false}}`,
 		"killSwitch":        `{"spec":{"killSwitch":true}}`,
 		"all three at once": `{"spec":{"killSwitch":false,"schedule":{"enabled":null,"except":null}}}`,
 		"annotations":       `{"metadata":{"annotations":{"5spot.finos.org/release":"r-1"},"labels":{"team":"a"}}}`,
@@ -135,6 +139,7 @@ func deniedPatches() map[string]string {
 		"the bootstrap's files":            `{"spec":{"bootstrapSpec":{"spec":{"files":[{"path":"/etc/cron.d/x"}]}}}}`,
 		"a field that was absent":          `{"spec":{"nodeTaints":[{"key":"x","effect":"NoSchedule"}]}}`,
 		"a field by removing it":           `{"spec":{"killIfCommands":null}}`,
+		"openUntil":                        `{"spec":{"schedule":{"openUntil":"2030-01-01T00:00:00Z"}}}`,
 		"a number":                         `{"spec":{"priority":51}}`,
 		"the schedule's hours":             `{"spec":{"schedule":{"cron":"* 1 * * *"}}}`,
 		"the schedule's zone":              `{"spec":{"schedule":{"timezone":"Europe/Zurich"}}}`,
@@ -159,4 +164,42 @@ func (m *management) testCreate(t *testing.T) {
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		require.ErrorContains(c, create(elsewhere), "elsewhere may not create")
 	}, waitTimeout, poll)
+}
+
+// kubectl uses v1beta1, the other tests v1alpha1.
+func (m *management) testReferences(t *testing.T) {
+	sm := scheduledMachine()
+	sm.Name = "referring"
+	require.NoError(t, m.platform.Create(t.Context(), sm))
+	patch := func(user, spec string) (string, error) {
+		return m.cp.RunKubectl(t.Context(), "--as="+user, "patch", "sm", sm.Name, "--type=merge", "-p", "spec: {"+spec+"}")
+	}
+	for line, warns := range map[string]bool{"0 9 * * 1-5": true, "*/15 * * * *": true, "30-59 9 * * *": false} {
+		out, err := patch("platform", "schedule: {cron: '"+line+"'}")
+		require.NoError(t, err)
+		require.Equal(t, warns, strings.Contains(out, "write * as the minute"), line)
+	}
+
+	const group = "spotschedules.5spot.finos.org"
+	sm.Name, sm.ResourceVersion = "limited", ""
+	sm.Spec.Schedule = v1alpha1.Schedule{APIVersion: group + "/v1", Kind: "FreezePolicy", Name: "own"}
+	sm.Spec.KubeconfigSecretRef = &v1alpha1.SecretKeyReference{Name: "own"}
+	requireDenied(t, m.platform.Create(t.Context(), sm), "platform may not get Secret own")
+	reader := m.user(t, "reader")
+	m.mayCreate(t, "reader", "default", "k0sworkerconfigs", "remotemachines")
+	grant(t, m.admin, rbacv1.Subject{Kind: "User", Name: "reader"}, rbacv1.PolicyRule{
+		APIGroups: []string{"", group}, Resources: []string{"secrets", "freezepolicies"}, ResourceNames: []string{"own"}, Verbs: []string{"get"},
+	})
+	require.EventuallyWithT(t, func(c *assert.CollectT) { require.NoError(c, reader.Create(t.Context(), sm)) }, waitTimeout, poll)
+	for _, tt := range []struct{ user, spec, denied string }{
+		{"reader", "kubeconfigSecretRef: {name: other}", "may not get Secret other"},
+		{"reader", "schedule: {name: other}", "may not get freezepolicies." + group + "/other"},
+		{"platform", "kubeconfigSecretRef: {key: admin}", "may not get Secret own"},
+		{"owner", "kubeconfigSecretRef: null", "may not create"},
+	} {
+		_, err := patch(tt.user, tt.spec)
+		require.ErrorContains(t, err, tt.denied)
+	}
+	_, err := patch("platform", "priority: 7")
+	require.NoError(t, err, "the references are unchanged")
 }
