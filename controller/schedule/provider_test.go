@@ -73,3 +73,13 @@ func TestExcepted_OnlyWhenItIsTheReason(t *testing.T) {
 		require.Equal(t, entry, s.Excepted(instant(t, at)), at)
 	}
 }
+
+func TestNextEnd_FindsADistantDate(t *testing.T) {
+	always := window("UTC", "mon-sun", "0-23")
+	holiday, err := parsed(t, always).WithSessions(Sessions{Holidays: []string{"2028-01-01"}})
+	require.NoError(t, err)
+	for _, s := range []Schedule{holiday, parsed(t, excepted(always, "2028-01-01"))} {
+		end, _ := s.NextEnd(instant(t, "2026-06-01T00:00:00Z"))
+		require.Equal(t, instant(t, "2028-01-01T00:00:00Z"), end)
+	}
+}

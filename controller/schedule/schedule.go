@@ -2,6 +2,8 @@ package schedule
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"time"
 )
 
@@ -58,7 +60,7 @@ func (s Schedule) nextTurn(t time.Time, want bool) (time.Time, bool) {
 // first returns the first instant from t on at which Active is want. A wall clock runs evenly only
 // between two changes of the zone's offset, so each of these periods is searched separately.
 func (s Schedule) first(t time.Time, want bool) (time.Time, bool) {
-	limit := t.Add(horizon)
+	limit := s.searchEnd(t)
 	for t.Before(limit) {
 		end := limit
 		if _, change := t.In(s.zone).ZoneBounds(); !change.IsZero() && change.Before(limit) {
@@ -70,6 +72,21 @@ func (s Schedule) first(t time.Time, want bool) (time.Time, bool) {
 		t = end
 	}
 	return time.Time{}, false
+}
+
+// searchEnd returns where a search from t can stop. A schedule without days of the month repeats
+// every week after its last dated entry. Three weeks include one without a change of the offset.
+func (s Schedule) searchEnd(t time.Time) time.Time {
+	for _, window := range s.windows {
+		if window.dates|1 != allDates || window.months|1 != allMonths { // there is no date or month 0
+			return t.Add(horizon)
+		}
+	}
+	dated := slices.AppendSeq([]time.Time{t, s.openUntil, s.closedUntil}, maps.Values(s.closes))
+	for _, excepted := range s.except {
+		dated = append(dated, excepted.end)
+	}
+	return earlier(t.Add(horizon), slices.MaxFunc(dated, time.Time.Compare).Add(23*24*time.Hour))
 }
 
 // firstBefore is first up to end, within one offset.
