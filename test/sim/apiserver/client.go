@@ -114,7 +114,10 @@ func (c *Client) List(ctx context.Context, list client.ObjectList, opts ...clien
 }
 
 // Create implements client.Writer.
-func (c *Client) Create(ctx context.Context, object client.Object, _ ...client.CreateOption) error {
+func (c *Client) Create(ctx context.Context, object client.Object, opts ...client.CreateOption) error {
+	if len((&client.CreateOptions{}).ApplyOptions(opts).DryRun) > 0 {
+		return nil // there are no schemas to validate against
+	}
 	sent := object.DeepCopyObject().(client.Object)
 	return c.do(ctx, Call{Verb: "create", Object: sent}, object, func(call Call) (client.Object, error) { return c.server.post(call.Kind, sent) })
 }
