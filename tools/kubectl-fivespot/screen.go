@@ -17,7 +17,7 @@ const (
 	screenRows = 10
 	// minWidth is the smallest screen that output is fitted to, and minCell the smallest column.
 	minWidth, minCell = 60, 16
-	gap               = 3
+	gap               = 2
 )
 
 // screen is the width that output has to fit. With 0, every row is one complete line, as scripts
