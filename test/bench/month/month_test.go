@@ -16,6 +16,7 @@ func TestMonth_KeepsInvariants(t *testing.T) {
 	}
 	r := simulate(t, o)
 	require.Positive(t, r.Reclaims)
+	require.Empty(t, r.Out)
 	require.Greater(t, r.Lent, r.Idle*9/10)
 }
 
@@ -26,4 +27,17 @@ func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
 	require.Equal(t, first.Digest, simulate(t, o).Digest)
 	o.Seed = 2
 	require.NotEqual(t, first.Digest, simulate(t, o).Digest)
+}
+
+func TestIncident_OwnerIsProtectedAndMachineComesBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("test/scenarios has the same incidents with one host")
+	}
+	for _, i := range incidents() {
+		t.Run(i.name, func(t *testing.T) {
+			t.Parallel()
+			o := i.try(t)
+			t.Logf("beside %s, back after %s, %d joins", o.beside, o.back, o.joins)
+		})
+	}
 }

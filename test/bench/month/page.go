@@ -37,7 +37,7 @@ func writePage(t *testing.T, out string) {
 	faults.print()
 	page := strings.Join([]string{
 		"<!-- Written by `make month`. -->", "# A simulated month", "",
-		figures(habits), invariants(faults), assumptions,
+		figures(habits), invariants(faults), breakdowns(t), assumptions,
 	}, "\n")
 	if t.Failed() {
 		return // figures of a broken run are not kept
@@ -81,5 +81,31 @@ func invariants(v *variant) string {
 		}
 		fmt.Fprintf(&b, "| %s | %s |\n", rule, count)
 	}
+	return b.String()
+}
+
+// breakdowns runs the incidents and the rush.
+func breakdowns(t *testing.T) string {
+	var b strings.Builder
+	b.WriteString(`## When something breaks
+Each row is a world of five workstations that all suffer the incident. Four owners start the program
+1 s, 1, 6 and 40 minutes later. After two hours they close it, and an administrator repairs what is
+marked with \*. The figures are those of the worst host. The run fails if one stays out.
+
+| incident | containers beside the program | lent again after the two hours | Machines created |
+|---|---|---|---|
+`)
+	for _, i := range incidents() {
+		t.Run(i.name, func(t *testing.T) {
+			o := i.try(t)
+			if i.repair != nil {
+				i.name += ` \*`
+			}
+			fmt.Fprintf(&b, "| %s | %.1f s | %.0f min | %d |\n", i.name, o.beside.Seconds(), o.back.Minutes(), o.joins)
+		})
+	}
+	r := rush(t, 500)
+	fmt.Fprintf(&b, "\n%d machines that are due at the same moment all run pods after %.0f minutes. One alone is Active after\n"+
+		"%.0f s, so the budget with k0smotron's five workers is %.0f minutes.\n", r.machines, r.all.Minutes(), r.alone.Seconds(), r.budget().Minutes())
 	return b.String()
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"time"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -67,4 +68,21 @@ func (m *month) close() {
 		}
 	}
 	clear(m.owners)
+	m.callBack()
+}
+
+// callBack leaves all hosts on and idle, and counts those that are not lent within three days.
+func (m *month) callBack() {
+	out := slices.DeleteFunc(slices.Clone(m.hosts), func(h *sim.Host) bool { return !h.SM().Spec.IsEnabled() })
+	for _, h := range out {
+		h.Close(sim.Program)
+		h.PowerOn()
+	}
+	for hour := 0; hour < 72 && len(out) > 0; hour++ {
+		m.w.Pass(time.Hour)
+		out = slices.DeleteFunc(out, lent)
+	}
+	for _, h := range out {
+		m.report.Out["stuck in phase "+string(h.Phase())]++
+	}
 }
