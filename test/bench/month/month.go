@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -13,7 +14,7 @@ import (
 )
 
 // attentive is how long before something is due no poll is skipped.
-const attentive = 10 * time.Minute
+const attentive = 6 * time.Minute
 
 // options are what a month depends on.
 type options struct {
@@ -40,6 +41,7 @@ type month struct {
 func simulate(t *testing.T, o options) *report {
 	m := &month{options: o, owners: map[*sim.Host]*owner{}, report: report{Out: map[string]int{}, Unused: map[v1alpha1.Phase]time.Duration{}}}
 	o.Start, o.Observer = sim.Monday().Truncate(24*time.Hour), m
+	var result report
 	sim.Run(t, o.Options, func(_ *testing.T, w *sim.World) {
 		m.w = w
 		m.populate()
@@ -49,11 +51,14 @@ func simulate(t *testing.T, o options) *report {
 		}
 		w.Pass(time.Duration(o.days) * 24 * time.Hour)
 		m.close()
+		result = m.report
+		result.Unused = maps.Clone(result.Unused)
+		m.callBack(result.Out)
 		if o.Trace != "" {
 			fmt.Printf("seed %d\n%s\n\n", o.Seed, w.Story(o.Trace))
 		}
 	})
-	return new(m.report)
+	return &result
 }
 
 func (m *month) populate() {
@@ -99,7 +104,7 @@ func (m *month) turn() {
 // host that is off.
 func (m *month) Still(h *sim.Host) bool {
 	hold := h.SM().Status.Reclaim
-	if open(time.Now().Add(attentive)) != open(time.Now()) || hold.Holds() && hold.ReturnsAt != nil && time.Until(hold.ReturnsAt.Time) < time.Hour+attentive {
+	if open(time.Now().Add(attentive)) != open(time.Now()) || hold.Holds() && hold.ReturnsAt != nil && time.Until(hold.ReturnsAt.Time) <= attentive {
 		return false
 	}
 	switch remote := h.RemoteMachine(); {

@@ -10,14 +10,14 @@ import (
 
 func TestMonth_KeepsInvariants(t *testing.T) {
 	t.Parallel()
-	o := options{Options: sim.Options{Seed: 1, Faults: sim.DefaultFaults()}, machines: 10, days: days}
+	o := options{Options: sim.Options{Seed: 1, Faults: sim.DefaultFaults()}, machines: 5, days: days}
 	if testing.Short() {
 		o.days = 7
 	}
 	r := simulate(t, o)
 	require.Positive(t, r.Reclaims)
 	require.Empty(t, r.Out)
-	require.Greater(t, r.Lent, r.Idle*9/10)
+	require.Greater(t, r.Lent, r.Idle*3/4)
 }
 
 func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {

@@ -14,7 +14,8 @@ const (
 	shutDown, sleep = 0.45, 0.2
 	// workLate is the share of weekdays on which the owner stays until the night.
 	workLate = 0.1
-	// weekendVisit is the share of weekends on which the owner comes for two hours.
+	// weekendVisit is the share of weekends on which the owner comes for two hours. With faults
+	// it is every weekend, so that they hit more reclaims.
 	weekendVisit = 0.25
 	// leaveOpen is the share of evenings on which the program stays open on a host that is not
 	// switched off.
@@ -29,6 +30,8 @@ type owner struct {
 	present bool
 	// opened is when the program was started last, booked when the account was updated last.
 	opened, booked time.Time
+	// returns is the end of the last hold.
+	returns time.Time
 }
 
 func (o *owner) happens(share float64) bool { return o.dice.Float64() < share }
@@ -47,7 +50,7 @@ func (o *owner) plan() {
 			if o.happens(0.5) {
 				comes = comes.Add(24 * time.Hour) // on Sunday
 			}
-			if o.happens(weekendVisit) {
+			if o.happens(weekendVisit) || o.m.Faults != (sim.Faults{}) {
 				o.visit(comes, comes.Add(2*time.Hour))
 			}
 		case time.Sunday:
@@ -73,6 +76,7 @@ func (o *owner) visit(comes, leaves time.Time) {
 	if !o.happens(leaveOpen) {
 		w.At(closes, func() { o.h.Close(sim.Program) })
 	}
+	w.At(leaves.Add(11*time.Minute), o.h.Resume) // the controller acts after ten silent minutes
 	w.At(leaves, func() {
 		o.attend(false)
 		switch {

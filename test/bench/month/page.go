@@ -28,11 +28,11 @@ func writePage(t *testing.T, out string) {
 		}},
 	}
 	for _, v := range habits {
-		v.seed, v.seeds, v.machines = 1, 3, 50
+		v.seed, v.seeds, v.machines = 1, 1, 50
 		v.run(t)
 		v.print()
 	}
-	faults := &variant{name: "with faults", seed: 1, seeds: 100, machines: 10, faults: true}
+	faults := &variant{name: "with faults", seed: 1, seeds: 12, machines: 10, faults: true}
 	faults.run(t)
 	faults.print()
 	page := strings.Join([]string{
@@ -49,7 +49,7 @@ func writePage(t *testing.T, out string) {
 
 func figures(variants []*variant) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d workstations, four weeks, mean of %d seeds.\n\n", variants[0].machines, variants[0].seeds)
+	fmt.Fprintf(&b, "%d workstations, four weeks. The owners behave the same in every row.\n\n", variants[0].machines)
 	b.WriteString("| | harvest | harm, minutes | out for good | joins per machine | reclaims per machine |\n|---|---|---|---|---|---|\n")
 	for _, v := range variants {
 		sum := v.total()

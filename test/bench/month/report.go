@@ -33,6 +33,10 @@ func (m *month) Changing(h *sim.Host) {
 	if o == nil {
 		return
 	}
+	if hold := h.SM().Status.Reclaim; hold.Holds() && hold.ReturnsAt != nil && !hold.ReturnsAt.Time.Equal(o.returns) {
+		o.returns = hold.ReturnsAt.Time
+		m.w.At(o.returns.Add(-attentive), h.Resume)
+	}
 	from, passed := o.booked, time.Since(o.booked)
 	o.booked = time.Now()
 	if passed == 0 || !h.On() {
@@ -67,12 +71,10 @@ func (m *month) close() {
 			r.Out["schedule disabled by a reclaim"]++
 		}
 	}
-	clear(m.owners)
-	m.callBack()
 }
 
 // callBack leaves all hosts on and idle, and counts those that are not lent within three days.
-func (m *month) callBack() {
+func (m *month) callBack(stuck map[string]int) {
 	out := slices.DeleteFunc(slices.Clone(m.hosts), func(h *sim.Host) bool { return !h.SM().Spec.IsEnabled() })
 	for _, h := range out {
 		h.Close(sim.Program)
@@ -83,6 +85,6 @@ func (m *month) callBack() {
 		out = slices.DeleteFunc(out, lent)
 	}
 	for _, h := range out {
-		m.report.Out["stuck in phase "+string(h.Phase())]++
+		stuck["stuck in phase "+string(h.Phase())]++
 	}
 }

@@ -17,8 +17,8 @@ const (
 	besideLimit = time.Minute
 	// repairDelay is when the owners close the program, and an administrator ends the cause.
 	repairDelay = 2 * time.Hour
-	// returnLimit is more than the longest pause between two joins.
-	returnLimit = 25 * time.Hour
+	// returnLimit is more than the pause between two joins can have grown to.
+	returnLimit = 2 * repairDelay
 )
 
 // outcome is the worst that an incident did to a host.
