@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
 func selecting(pod, namespace string) PodSelector {
@@ -114,7 +114,7 @@ func TestPass_SelectsByNamespace(t *testing.T) {
 	named := func(name, stage string) *corev1.Namespace {
 		return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"stage": stage}}}
 	}
-	api := fakeapi.New(node, named("test", "test"), named("prod", "prod"), on("test"), on("prod"))
+	api := apiserver.With(node, named("test", "test"), named("prod", "prod"), on("test"), on("prod"))
 	children, key := childcluster.NewFake(), childcluster.ClusterKey{Namespace: "team-a", Name: "child"}
 	children.Connect(key, api, api)
 	connection, err := children.Get(key)

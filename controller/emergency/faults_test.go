@@ -23,7 +23,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
 func (f *fixture) once(r *Reconciler) (ctrl.Result, error) {
@@ -52,7 +52,7 @@ func (f *fixture) release() {
 	next.SetResourceVersion("")
 	next.SetUID("m-2")
 	next.SetFinalizers(nil)
-	require.NoError(f.t, f.management.Create(f.t.Context(), next))
+	f.management.Put(next)
 }
 
 func withFinalizer(f *fixture) { f.machine.SetFinalizers([]string{"machine.cluster.x-k8s.io"}) }
@@ -63,7 +63,7 @@ func TestReconcile_RetriesPodDeletesWhileOthersLeave(t *testing.T) {
 			f := newFixture(t, withFinalizer)
 			var failures atomic.Int32
 			failures.Store(3)
-			f.children.Connect(childcluster.Key(f.sm), f.child, fakeapi.Writes(f.child, func(write string, run func() error) error {
+			f.children.Connect(childcluster.Key(f.sm), f.child, f.child.Writes(func(write string, run func() error) error {
 				if write == "delete Pod" && failures.Add(-1) >= 0 {
 					return apierrors.NewInternalError(errors.New("etcdserver: request timed out"))
 				}
@@ -193,7 +193,7 @@ func TestReconcile_KeepsNodeOfAnotherMachineWithThatHostname(t *testing.T) {
 	annotations := other.GetAnnotations()
 	annotations[v1alpha1.OwnerUIDAnnotation] = "sm-2"
 	other.SetAnnotations(annotations)
-	require.NoError(t, f.management.Create(t.Context(), other))
+	f.management.Put(other)
 	again := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "desk-7"}}
 	require.NoError(t, f.child.Create(t.Context(), again))
 	for range 3 {
@@ -261,7 +261,7 @@ func TestKillSwitch_CompletesIfNodeIsAlreadyDeleted(t *testing.T) {
 // The DELETE of the Node fails until the machine is released (returnAfter: 0s) and has joined again.
 func TestReconcile_UncordonsReturnedNode(t *testing.T) {
 	f := newFixture(t, func(f *fixture) { f.sm.Spec.ReturnAfter = "0s" })
-	f.children.Connect(childcluster.Key(f.sm), f.child, fakeapi.Writes(f.child, func(write string, run func() error) error {
+	f.children.Connect(childcluster.Key(f.sm), f.child, f.child.Writes(func(write string, run func() error) error {
 		if write == "delete Node" {
 			return apierrors.NewInternalError(errors.New("failed calling webhook"))
 		}
@@ -283,7 +283,7 @@ func TestReconcile_DeletesPodThatIsBoundDuringRemoval(t *testing.T) {
 	f := newFixture(t, withFinalizer, func(f *fixture) {
 		require.NoError(f.t, unstructured.SetNestedField(f.cluster.Object, true, "spec", "paused"))
 	})
-	require.NoError(t, f.child.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace("default")))
+	f.child = apiserver.With(f.node)
 	var bound atomic.Bool
 	f.children.Connect(childcluster.Key(f.sm), f.child, interceptor.NewClient(f.child, interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, into client.ObjectList, opts ...client.ListOption) error {

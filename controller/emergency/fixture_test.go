@@ -25,7 +25,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
 // fixture is a machine with three pods in its cluster, whose Node requests its removal.
@@ -35,7 +35,7 @@ type fixture struct {
 	cluster, machine  *unstructured.Unstructured
 	infrastructure    *unstructured.Unstructured
 	node              *corev1.Node
-	management, child client.WithWatch
+	management, child *apiserver.Client
 	children          childcluster.Fake
 	now               time.Time
 	podFinalizers     []string
@@ -88,7 +88,7 @@ func (f *fixture) start() {
 			management = append(management, object)
 		}
 	}
-	f.management = fakeapi.New(management...)
+	f.management = apiserver.With(management...)
 	child := []client.Object{}
 	if f.node != nil {
 		child = append(child, f.node)
@@ -98,8 +98,8 @@ func (f *fixture) start() {
 		pod.Spec.NodeName = "ws-1"
 		child = append(child, pod)
 	}
-	f.child = fakeapi.New(child...)
-	f.children.Connect(childcluster.Key(f.sm), f.child, fakeapi.Writes(f.child, f.write))
+	f.child = apiserver.With(child...)
+	f.children.Connect(childcluster.Key(f.sm), f.child, f.child.Writes(f.write))
 }
 
 // report sets a condition as package scheduledmachine does.
@@ -130,7 +130,7 @@ func (f *fixture) reconciler() *Reconciler {
 	counted, err := metrics.New(prometheus.NewRegistry(), time.Now)
 	require.NoError(f.t, err)
 	return &Reconciler{
-		Client: fakeapi.Writes(f.management, f.write), Live: f.management, Children: f.children.Cache, Version: capi.V1Beta2, Metrics: counted,
+		Client: f.management.Writes(f.write), Live: f.management, Children: f.children.Cache, Version: capi.V1Beta2, Metrics: counted,
 		Events: events.NewFakeRecorder(1000), Now: func() time.Time { return f.now }, PodKillWait: 10 * time.Second,
 	}
 }

@@ -22,7 +22,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
 )
 
 // removed checks the state after a complete removal.
@@ -56,7 +55,7 @@ func TestReconcile_StoresRecordBeforeDeletes(t *testing.T) {
 		require.Contains(t, f.writes, write)
 		return slices.Index(f.writes, write)
 	}
-	stored := at("patch status ScheduledMachine")
+	stored := at("patch ScheduledMachine/status")
 	require.Less(t, stored, at("delete Node"))
 	require.Less(t, stored, at("delete Machine"))
 	require.Less(t, at("delete Node"), at("create Event"))
@@ -400,9 +399,9 @@ func TestReconcile_CompletesWithoutRefusedSteps(t *testing.T) {
 		}
 		return run()
 	}
-	f.children.Connect(childcluster.Key(f.sm), f.child, fakeapi.Writes(f.child, refuse))
+	f.children.Connect(childcluster.Key(f.sm), f.child, f.child.Writes(refuse))
 	r := f.reconciler()
-	r.Client = fakeapi.Writes(f.management, refuse)
+	r.Client = f.management.Writes(refuse)
 	_ = f.reconcileUntilStable(r) // deleteStrayNode keeps trying
 	require.True(t, f.stored().Status.Reclaim.Complete())
 	require.False(t, exists(t, f.management, f.machine))

@@ -18,7 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
 // cached returns the bootstrap data with a token, as the informer cache has it.
@@ -66,7 +66,7 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		}
 		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
 		child := fake.NewFakeClient(secret, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", CreationTimestamp: metav1.NewTime(now.Add(-test.nodeAge))}})
-		management, children := fakeapi.New(sm, machine, cached(t, "abc123.0123456789abcdef")), childcluster.NewFake()
+		management, children := apiserver.With(sm, machine, cached(t, "abc123.0123456789abcdef")), childcluster.NewFake()
 		r := &Reconciler{Client: management, Children: children.Cache, Version: capi.V1Beta2, Now: func() time.Time { return now }}
 		requeues := func() bool {
 			result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(sm)})

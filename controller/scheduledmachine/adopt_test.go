@@ -19,15 +19,12 @@ import (
 func (d *fixture) restore(changes ...func(*v1alpha1.ScheduledMachine)) {
 	d.t.Helper()
 	sm := d.stored()
-	sm.Finalizers = nil
-	require.NoError(d.t, d.management.Update(d.t.Context(), sm))
-	require.NoError(d.t, d.management.Delete(d.t.Context(), sm))
 	sm.ObjectMeta = metav1.ObjectMeta{Namespace: sm.Namespace, Name: sm.Name, UID: "sm-2", Annotations: sm.Annotations, Finalizers: []string{v1alpha1.Finalizer}}
 	sm.Status = v1alpha1.ScheduledMachineStatus{}
 	for _, change := range changes {
 		change(sm)
 	}
-	require.NoError(d.t, d.management.Create(d.t.Context(), sm))
+	d.management.Put(sm)
 }
 
 func TestAdopt_RestoredMachine(t *testing.T) {

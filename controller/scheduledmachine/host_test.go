@@ -26,7 +26,7 @@ func (d *fixture) join() {
 	require.NotNil(d.t, machine)
 	require.NoError(d.t, unstructured.SetNestedField(machine.Object, "data", "spec", "bootstrap", "dataSecretName"))
 	require.NoError(d.t, unstructured.SetNestedField(machine.Object, d.name.Name, "status", "nodeRef", "name"))
-	require.NoError(d.t, d.management.Update(d.t.Context(), machine))
+	d.management.Put(machine)
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: d.name.Name}}
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	require.NoError(d.t, d.child.Create(d.t.Context(), node))
@@ -243,11 +243,11 @@ func (d *fixture) refuse(status int) {
 	machine := d.machine()
 	machine.SetCreationTimestamp(metav1.NewTime(d.now))
 	require.NoError(d.t, unstructured.SetNestedField(machine.Object, "data", "spec", "bootstrap", "dataSecretName"))
-	require.NoError(d.t, d.management.Update(d.t.Context(), machine))
+	d.management.Put(machine)
 	remote := d.remoteMachine()
 	message := fmt.Sprintf("failed to run command: Process exited with status %d", status)
 	require.NoError(d.t, unstructured.SetNestedField(remote.Object, message, "status", "deprecated", "v1beta1", "failureMessage"))
-	require.NoError(d.t, d.management.Update(d.t.Context(), remote))
+	d.management.Put(remote)
 }
 
 func (d *fixture) remoteMachine() *unstructured.Unstructured {

@@ -21,7 +21,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
-	"5spot.finos.org/node-reclaim/test/framework/fakeapi"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
 // fixture is a ScheduledMachine that is lent from 19:00 to 7:00 on weekdays in Zurich, and a fake
@@ -29,8 +29,8 @@ import (
 type fixture struct {
 	t          *testing.T
 	now        time.Time
-	management client.WithWatch
-	child      client.WithWatch
+	management *apiserver.Client
+	child      *apiserver.Client
 	// up reports whether the host answers over SSH.
 	up         bool
 	reconciler *Reconciler
@@ -60,14 +60,14 @@ func newFixture(t *testing.T, changes ...func(*v1alpha1.ScheduledMachine)) *fixt
 	cluster := capi.EmptyCluster(capi.V1Beta2)
 	cluster.SetNamespace("team-a")
 	cluster.SetName("child")
-	d := &fixture{t: t, now: monday, management: fakeapi.New(sm, cluster), recorder: events.NewFakeRecorder(100), name: client.ObjectKeyFromObject(sm)}
+	d := &fixture{t: t, now: monday, management: apiserver.With(sm, cluster), recorder: events.NewFakeRecorder(100), name: client.ObjectKeyFromObject(sm)}
 	counted, err := metrics.New(prometheus.NewRegistry(), time.Now)
 	require.NoError(t, err)
 	children := childcluster.NewFake()
-	d.child, d.up = fakeapi.New(), true
+	d.child, d.up = apiserver.With(), true
 	children.Connect(childcluster.Key(sm), d.child, d.child)
 	d.reconciler = &Reconciler{
-		Client: fakeapi.Writes(d.management, func(write string, run func() error) error {
+		Client: d.management.Writes(func(write string, run func() error) error {
 			d.writes = append(d.writes, write)
 			return run()
 		}),

@@ -46,6 +46,8 @@ type Server struct {
 	now     func() time.Time
 	changed func(Change)
 	version int64
+	// alone is true without a simulation, so without kubelets and a shared clock.
+	alone bool
 	// created numbers UIDs. Unlike version, a restore does not set it back.
 	created int
 	// applied are the fields that each field manager applied last.
@@ -83,7 +85,9 @@ func (s *Server) Create(object client.Object) (client.Object, error) {
 	}
 	s.created++
 	created.SetUID(cmp.Or(created.GetUID(), types.UID(fmt.Sprintf("%s-%d", object.GetName(), s.created))))
-	created.SetCreationTimestamp(cmp.Or(created.GetCreationTimestamp(), metav1.NewTime(s.now().Truncate(time.Second))))
+	if !s.alone {
+		created.SetCreationTimestamp(metav1.NewTime(s.now().Truncate(time.Second)))
+	}
 	if custom(kind) {
 		created.SetGeneration(max(1, created.GetGeneration()))
 	}
@@ -163,7 +167,7 @@ func (s *Server) store(kind schema.GroupKind, current, next client.Object) clien
 	}
 	s.version++
 	next.SetResourceVersion(strconv.FormatInt(s.version, 10))
-	if next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0 && !waitsForKubelet(next) {
+	if next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0 && (s.alone || !waitsForKubelet(next)) {
 		s.Tables.Remove(kind, client.ObjectKeyFromObject(next))
 		s.changed(Change{Kind: kind, Old: next})
 		return next

@@ -11,9 +11,10 @@ import (
 
 // With returns the client of a new Server for a unit test. The Server has the objects as they are,
 // with UID and status. Like a manager's client, it can select by the controller's indexes.
+// Deleted pods wait for no kubelet, and a creationTimestamp is only what the test has set.
 func With(objects ...client.Object) *Client {
 	c := NewClient(New(NewScheme(), time.Now, func(Change) {}), &Direct{})
-	c.indexed = true
+	c.indexed, c.server.alone = true, true
 	c.Put(objects...)
 	return c
 }
