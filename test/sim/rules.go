@@ -122,8 +122,11 @@ func (h *Host) check() {
 // moment would leave the Machine behind.
 func (h *Host) recordFirst(change apiserver.Change) {
 	machine := h.w.read(machineKind(), h.Name)
-	if change.New != nil || h.w.faults.sender == nil || h.scheduled == nil || machine == nil || machine.GetDeletionTimestamp() != nil {
+	if change.New != nil || h.w.faults.sender == nil || h.scheduled == nil || machine == nil {
 		return
+	}
+	if deleted := machine.GetDeletionTimestamp(); deleted != nil && !h.request.precedes(change.Old.GetUID(), deleted.Time) {
+		return // the Machine was not deleted for a request
 	}
 	status := h.scheduled.Status
 	recorded := status.Reclaim != nil && status.Reclaim.NodeUID == change.Old.GetUID() || status.Termination != nil && status.Termination.MachineUID == machine.GetUID()
@@ -137,6 +140,11 @@ type request struct {
 	node   types.UID
 	at     time.Time
 	events int
+}
+
+// precedes reports whether the Node made the request before a time, which is in whole seconds.
+func (r *request) precedes(node types.UID, at time.Time) bool {
+	return r != nil && r.node == node && !at.Before(r.at.Truncate(time.Second))
 }
 
 // requested is called when the agent has stored a request on the Node.
