@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,10 +20,12 @@ import (
 // Users search for the name that kubectl or Alertmanager shows, and other pages link to it.
 func TestNames_HaveOneAnchor(t *testing.T) {
 	for page, names := range map[string][]string{
-		"on-call.md": append(alerts(t),
-			append(constants(t, "../api/v1alpha1/reasons.go", "Reason"),
-				append(constants(t, "../api/v1alpha1/status_types.go", "Condition"),
-					constants(t, "../controller/emergency/refuse.go", "")...)...)...),
+		"on-call.md": slices.Concat(alerts(t),
+			constants(t, "../api/v1alpha1/reasons.go", "Reason"),
+			constants(t, "../api/v1alpha1/status_types.go", "Condition"),
+			constants(t, "../controller/emergency/refuse.go", ""),
+			constants(t, "../api/v1alpha1/recovery.go", "Reason"),
+			constants(t, "../api/v1alpha1/recovery.go", "Condition")),
 		"installer.md": constants(t, "../agent/installer/refusal.go", "Reason"),
 	} {
 		anchors := anchors(t, page)
@@ -62,6 +65,7 @@ func alerts(t *testing.T) []string {
 	require.NoError(t, err)
 	names := submatches(`(?m)^ *- alert: (\w+)$`, string(rules))
 	require.NotEmpty(t, names)
+	require.Equal(t, strings.Fields(strings.ToLower(strings.Join(names, " "))), submatches(`runbook_url: docs/on-call.md#(\w+)`, string(rules)))
 	return names
 }
 

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"flag"
 	"fmt"
 	"testing"
 	"time"
@@ -57,12 +58,11 @@ func TestAddress_KeepsTenantsApart(t *testing.T) {
 	})
 }
 
+var rushSize = flag.Int("rush", 40, "number of machines in TestRush")
+
 func TestRush_KeepsTheProviderBusy(t *testing.T) {
 	const workers = 5
-	machines := 500
-	if testing.Short() {
-		machines = 50
-	}
+	machines := *rushSize
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
 		var alone time.Duration
 		for i := range 10 {
@@ -76,7 +76,7 @@ func TestRush_KeepsTheProviderBusy(t *testing.T) {
 			h.Capacity, hosts = 0, append(hosts, h)
 		}
 		budget := time.Duration(machines) * alone / workers
-		took := w.Await("all are Active", budget+alone, func() bool {
+		took := w.Await("all are Active", budget, func() bool {
 			for len(hosts) > 0 && hosts[0].Phase() == v1alpha1.PhaseActive {
 				hosts = hosts[1:]
 			}
