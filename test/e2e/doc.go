@@ -1,11 +1,10 @@
-// Package realnode tests the software on hosts and on a child cluster with a real node: systemd as
-// PID 1, an SSH server, containerd, and a kubelet that joins the child cluster when Cluster API
-// creates a Machine for it. The controller, Cluster API and the control planes are real, too.
-// k0smotron is replaced by a stub that logs in over SSH and runs the commands that it is given. k0s
-// is replaced by root/usr/local/bin/k0s, a script with the unit, paths and failures of the real
-// one. A container gets no process events of the kernel, so the agent polls here. test/integration/systemd tests
-// it with events.
+// Package e2e tests the software on hosts with systemd as PID 1, an SSH server, containerd, and a
+// kubelet that joins the child cluster when Cluster API creates a Machine for it. The controller,
+// Cluster API and the control planes are real, too. k0smotron is replaced by a stub that logs in over
+// SSH and runs the commands that it is given. k0s is replaced by root/usr/local/bin/k0s, a script with
+// the unit, paths and failures of the real one.
 //
-// It needs root, the Debian packages systemd-container, debootstrap and nftables, and the binaries
-// of `make controlplane-node`.
-package realnode
+// Most tests use a container, which runs at full speed and has the cgroup version of this machine. It
+// gets no process events, so the agent polls. Tests that need a kernel of their own use an emulated
+// workstation. `make test-node` installs what both need, and requires root.
+package e2e

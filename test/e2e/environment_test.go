@@ -1,4 +1,4 @@
-package realnode
+package e2e
 
 import (
 	"context"
@@ -13,19 +13,19 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/agent/installer"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/systemd"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
-	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
+	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -36,18 +36,21 @@ const (
 	sshKey    = "ssh-key"
 
 	// waitTimeout is long because two cores may run two control planes, a node and a build.
-	waitTimeout = 3 * time.Minute
+	waitTimeout = 8 * time.Minute
 	poll        = 20 * time.Millisecond
-	// quietTimeout is how long a test checks that nothing happens: eight sweeps.
-	quietTimeout = 2 * time.Second
 )
 
 // environment is the environment of a test.
 type environment struct {
-	*testing.T
-	env     *testenv.Environment
-	host    *host
-	overlay string
+	testing.TB
+	env  *testenv.Environment
+	ssh  *systemdnode.SSH
+	host interface {
+		Output(command ...string) (string, error)
+	}
+	// container is the host, unless that is a virtual machine.
+	container *container
+	overlay   string
 }
 
 // newEnvironment starts the environment, with the node agent's manifests on the child cluster and
@@ -55,30 +58,43 @@ type environment struct {
 func newEnvironment(t *testing.T) *environment {
 	t.Helper()
 	binaries := controlplane.RequireNode(t)
-	image, _ := buildImage(t, buildAgent(t), "localhost/5spot-reclaim-agent:latest")
-	s := startWithoutSoftware(t, binaries, image)
+	s := startWithoutSoftware(t, binaries, agentImage(t))
+	s.installSoftware()
+	return s
+}
+
+func (s *environment) installSoftware() {
 	s.startController(os.Args[0], s.env.Management.Kubeconfig)
 	s.overlay = s.writeOverlay()
 	s.kubectl("apply", "-k", s.overlay)
-	return s
 }
 
 // startWithoutSoftware starts the host with these images, and the control planes.
 func startWithoutSoftware(t *testing.T, binaries string, images ...string) *environment {
 	t.Helper()
 	idler := buildIdler(t)
-	s := &environment{T: t}
-	s.host = bootHost(t, binaries, append(images, archive(t, idlerImage, idler, "idler", "java", "stubborn"))...)
-	require.NoError(t, os.WriteFile(s.host.Path("/root/java"), idler, 0o700))
+	s := &environment{TB: t, ssh: systemdnode.NewSSH(t)}
+	s.container = bootContainer(t, s.ssh, binaries, append(images, archive(t, idlerImage, idler, "idler", "java", "stubborn"))...)
+	s.host = s.container
+	require.NoError(t, os.WriteFile(s.container.Path("/root/java"), idler, 0o700))
 	s.startClusters()
 	return s
 }
 
-// within returns the environment for a subtest.
-func (s *environment) within(t *testing.T) *environment {
-	part := *s
-	part.T = t
-	return &part
+// step is a subtest that continues from the state that the previous one has left.
+type step struct {
+	name string
+	run  func(*environment)
+}
+
+func (s *environment) runSteps(steps []step) {
+	for _, step := range steps {
+		part := *s
+		if !s.TB.(*testing.T).Run(step.name, func(t *testing.T) { part.TB = t; step.run(&part) }) {
+			s.explain()
+			return
+		}
+	}
 }
 
 func (s *environment) startClusters() {
@@ -97,7 +113,7 @@ func (s *environment) startClusters() {
 	s.Cleanup(func() { require.NoError(s, l.Stop()) })
 	s.env = l
 	require.NoError(s, l.Admin.Create(s.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: testenv.Namespace, Name: sshKey}, Data: map[string][]byte{"value": s.host.ssh.Key},
+		ObjectMeta: metav1.ObjectMeta{Namespace: testenv.Namespace, Name: sshKey}, Data: map[string][]byte{"value": s.ssh.Key},
 	}))
 }
 
@@ -106,7 +122,7 @@ func (s *environment) lend(killIfCommands ...string) {
 	s.Helper()
 	sm := testenv.ScheduledMachine(node, address, killIfCommands...)
 	sm.Spec.AfterReclaim, sm.Spec.GracefulShutdownTimeout = v1alpha1.DisableSchedule, "0s"
-	sm.Spec.InfrastructureSpec.Spec.Raw = fmt.Appendf(nil, `{"address":%q,"port":%d,"sshKeyRef":{"name":%q}}`, address, s.host.ssh.Port, sshKey)
+	sm.Spec.InfrastructureSpec.Spec.Raw = fmt.Appendf(nil, `{"address":%q,"port":%d,"sshKeyRef":{"name":%q}}`, address, s.ssh.Port, sshKey)
 	require.NoError(s, s.env.Admin.Create(s.Context(), sm))
 }
 
@@ -144,7 +160,7 @@ patches:
 // childAddress returns the host and port of the child cluster's API server.
 func (s *environment) childAddress() (host, port string) {
 	s.Helper()
-	host, port, err := net.SplitHostPort(strings.TrimPrefix(s.env.Child.Config.Host, "https://"))
+	host, port, err := net.SplitHostPort(strings.Trim(strings.TrimPrefix(s.env.Child.Config.Host, "https:"), "/"))
 	require.NoError(s, err)
 	return host, port
 }
@@ -159,10 +175,9 @@ func (s *environment) kubectl(args ...string) string {
 // await waits for a condition, and returns the time at which it was met.
 func (s *environment) await(what string, done func() bool) time.Time {
 	s.Helper()
-	condition := func(context.Context) (bool, error) { return done(), nil }
-	if err := process.Await(context.Background(), waitTimeout, poll, what, condition); err != nil {
-		s.explain()
-		require.NoError(s, err)
+	for began := time.Now(); !done(); {
+		require.Less(s, time.Since(began), waitTimeout, "waiting until %s", what)
+		<-time.After(poll + time.Since(began)/30) // short waits are measured; long ones should be cheap
 	}
 	return time.Now()
 }
@@ -171,9 +186,9 @@ func (s *environment) await(what string, done func() bool) time.Time {
 func (s *environment) explain() {
 	pods, _ := s.env.Child.RunKubectl(context.Background(), "get", "pods,nodes,configmaps", "-A", "-o", "wide", "--show-labels")
 	events, _ := s.env.Child.RunKubectl(context.Background(), "get", "events", "-A")
-	log, _ := s.host.Enter("sh", "-c", "tail -n 20 /var/log/pods/"+reclaim.Namespace+"_*/*/*.log").CombinedOutput()
+	log, _ := s.host.Output("sh", "-c", "tail -n 20 /var/log/pods/"+reclaim.Namespace+"_*/*/*.log")
 	machines, _ := s.env.Management.RunKubectl(context.Background(), "get", "sm,machines,events", "-A")
-	unit, _ := s.host.Enter("systemctl", "status", agentUnit, "k0sworker", "--lines=20", "--no-pager").CombinedOutput()
+	unit, _ := s.host.Output("systemctl", "status", agentUnit, "k0sworker", "5spot-guard", "--lines=20", "--no-pager")
 	s.Logf("%s\n\n%s\n\n%s\n\n%s\n\n%s", pods, events, log, machines, unit)
 }
 
@@ -229,24 +244,11 @@ func (s *environment) phaseIs(phase v1alpha1.Phase) func() bool {
 	return func() bool { return s.machine().Status.Phase == phase }
 }
 
-// active reports whether the agent's unit is active.
-func (s *environment) active() bool { return s.host.unit(agentUnit, "ActiveState") == "active" }
-
-// armed reports whether the agent is armed.
-func (s *environment) armed() bool { return s.active() && s.agentState().State == "armed" }
-
-// life identifies one run of the agent. It changes with every restart.
-func (s *environment) life() string {
-	return s.host.unit(agentUnit, "MainPID") + " since " + s.host.unit(agentUnit, "ActiveEnterTimestampMonotonic") + ", restarts " + s.host.unit(agentUnit, "NRestarts")
-}
-
 // ready reports whether the DaemonSet has a pod, and all its pods are current and ready.
 func (s *environment) ready() bool {
-	out, err := s.env.Child.RunKubectl(context.Background(), "-n", reclaim.Namespace, "get", "daemonset", daemonSet, "-o",
-		"jsonpath={.metadata.generation} {.status.observedGeneration} {.status.desiredNumberScheduled} {.status.updatedNumberScheduled} {.status.numberReady}")
-	var generation, observed, desired, updated, ready int
-	_, _ = fmt.Sscan(out, &generation, &observed, &desired, &updated, &ready)
-	return err == nil && generation == observed && desired == 1 && updated == 1 && ready == 1
+	set := &appsv1.DaemonSet{}
+	err := s.env.ChildAdmin.Get(s.Context(), client.ObjectKey{Namespace: reclaim.Namespace, Name: daemonSet}, set)
+	return err == nil && set.Generation == set.Status.ObservedGeneration && set.Status.UpdatedNumberScheduled == 1 && set.Status.NumberReady == 1
 }
 
 // pod returns the name of the installer's pod that is not being deleted.
@@ -275,26 +277,4 @@ func (s *environment) apply(manifest string) {
 func (s *environment) requested() bool {
 	n := s.node()
 	return n == nil || n.Annotations[reclaim.AnnotationRequested] != ""
-}
-
-// installed reports whether there are files of the agent on the host.
-func (s *environment) installed() bool {
-	_, err := os.Lstat(s.host.Path(installer.RecordPath))
-	return err == nil
-}
-
-// runs reports whether a process with that command name runs on the host, in a pod or not.
-func (s *environment) runs(comm string) bool { return s.count(comm) > 0 }
-
-// count returns the number of processes with that command name on the host. It does not use a
-// program such as pgrep, whose arguments would match.
-func (s *environment) count(comm string) int {
-	files, _ := filepath.Glob(s.host.Path("/proc/[0-9]*/comm"))
-	found := 0
-	for _, file := range files {
-		if name, _ := os.ReadFile(file); strings.TrimSpace(string(name)) == comm { // a process that has ended has no name
-			found++
-		}
-	}
-	return found
 }

@@ -1,120 +1,69 @@
-package realnode
+package e2e
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/test/framework/controlplane"
-	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
+	"5spot.finos.org/node-reclaim/agent/installer"
 )
 
-// address is the address of the host for k0smotron. The node shares the network of this machine.
-const address = "127.0.0.1"
-
-// host is the node as k0smotron accesses it, over SSH.
-type host struct {
-	*systemdnode.Node
-	ssh *systemdnode.SSH
+// onHost runs a command on the host and returns its output.
+func (s *environment) onHost(command ...string) string {
+	s.Helper()
+	out, err := s.host.Output(command...)
+	require.NoError(s, err, "%v: %s", command, out)
+	return out
 }
 
-// bootHost boots a node with an SSH server, k0s and these images, which are files that containerd
-// can import. The node has not joined a cluster.
-func bootHost(t *testing.T, binaries string, images ...string) *host {
-	t.Helper()
-	requireNoKubelet(t)
-	h := &host{ssh: systemdnode.NewSSH(t)}
-	h.Node = systemdnode.Boot(t, systemdnode.Options{
-		Name:     "realnode",
-		CgroupV1: cgroupV1(),
-		SSH:      h.ssh,
-		Furnish:  func(root string) error { return furnish(root, images) },
-		// runc needs both system calls, which systemd-nspawn forbids by default.
-		Args: []string{"--capability=all", "--system-call-filter=@keyring bpf", "--bind-ro=" + binaries + ":/opt/kubernetes"},
-	})
-	t.Cleanup(func() { h.leave(); removeCgroups(t) })
-	return h
+// unit returns a property of a unit, or the error message if systemd does not answer.
+func (s *environment) unit(name, property string) string {
+	out, _ := s.host.Output("systemctl", "show", "--value", "-p", property, name)
+	return out
 }
 
-func furnish(root string, images []string) error {
-	if err := os.CopyFS(root, os.DirFS("root")); err != nil {
-		return err
-	}
-	directory := filepath.Join(root, "opt/images")
-	if err := os.MkdirAll(directory, 0o755); err != nil {
-		return err
-	}
-	for i, image := range images {
-		content, err := os.ReadFile(image)
-		if err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(directory, fmt.Sprintf("%d.tar", i)), content, 0o600); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// leave cleans up, whatever state the test has ended in.
-func (h *host) leave() {
-	if h.Leader() != 0 {
-		_ = h.do("k0s", "stop")
-		_ = h.do("k0s", "reset")
-		h.Stop()
+// awaitCleanHost waits for the last step of the clean-up, which removes the guard.
+func (s *environment) awaitCleanHost() {
+	s.Helper()
+	s.await("the host is clean", func() bool { return s.unit("5spot-guard", "LoadState,ActiveState") == "not-found\ninactive" })
+	require.Equal(s, "not-found", s.unit("k0sworker", "LoadState"))
+	require.Equal(s, "not-found", s.unit(agentUnit, "LoadState"))
+	for _, path := range []string{"/var/lib/k0s", "/run/k0s", "/run/5spot-join", "/etc/k0s.token"} {
+		s.onHost("test", "!", "-e", path)
 	}
 }
 
-func (h *host) do(command ...string) error {
-	if out, err := h.Enter(command...).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w: %s", strings.Join(command, " "), err, out)
-	}
-	return nil
+// active reports whether the agent's unit is active.
+func (s *environment) active() bool { return s.unit(agentUnit, "ActiveState") == "active" }
+
+// armed reports whether the agent is armed.
+func (s *environment) armed() bool { return s.agentState().State == "armed" && s.active() }
+
+// life identifies one run of the agent. It changes with every restart.
+func (s *environment) life() string {
+	return s.unit(agentUnit, "MainPID") + " since " + s.unit(agentUnit, "ActiveEnterTimestampMonotonic") + ", restarts " + s.unit(agentUnit, "NRestarts")
 }
 
-// unit returns a property of a unit, or an empty string if systemd does not answer.
-func (h *host) unit(name, property string) string {
-	out, _ := h.Enter("systemctl", "show", "--value", "-p", property, name).Output()
-	return strings.TrimSpace(string(out))
-}
-
-func cgroupV1() bool {
-	_, err := os.Stat("/sys/fs/cgroup/memory/cgroup.procs")
+// installed reports whether there are files of the agent on the host.
+func (s *environment) installed() bool {
+	_, err := os.Lstat(s.container.Path(installer.RecordPath))
 	return err == nil
 }
 
-// podCgroups returns the cgroups of pods on this machine, which include those of the node.
-func podCgroups() []string {
-	var all []string
-	for _, pattern := range []string{"/sys/fs/cgroup/kubepods*", "/sys/fs/cgroup/*/kubepods*", "/sys/fs/cgroup/*/k8s.io"} {
-		found, _ := filepath.Glob(pattern)
-		all = append(all, found...)
-	}
-	return all
-}
+// runs reports whether a process with that command name runs on the host, in a pod or not.
+func (s *environment) runs(comm string) bool { return s.count(comm) > 0 }
 
-// requireNoKubelet fails the test if this machine runs a kubelet, because its pods could not be
-// distinguished from the node's.
-func requireNoKubelet(t *testing.T) {
-	t.Helper()
-	for _, dir := range podCgroups() {
-		if processes, err := os.ReadFile(filepath.Join(dir, "cgroup.procs")); err == nil && len(processes) > 0 {
-			controlplane.Unavailable(t, "this machine runs pods itself, in "+dir)
+// count returns the number of processes with that command name on the host. It does not use a
+// program such as pgrep, whose arguments would match.
+func (s *environment) count(comm string) int {
+	files, _ := filepath.Glob(s.container.Path("/proc/[0-9]*/comm"))
+	found := 0
+	for _, file := range files {
+		if name, _ := os.ReadFile(file); strings.TrimSpace(string(name)) == comm { // a process that has ended has no name
+			found++
 		}
 	}
-}
-
-// removeCgroups removes the cgroups that a kubelet and containerd leave behind.
-func removeCgroups(t *testing.T) {
-	t.Helper()
-	for _, dir := range podCgroups() {
-		out, err := exec.Command("find", dir, "-depth", "-type", "d", "-exec", "rmdir", "{}", ";").CombinedOutput()
-		require.NoError(t, err, "%s", out)
-	}
-	require.Empty(t, podCgroups())
+	return found
 }

@@ -1,4 +1,4 @@
-package realnode
+package e2e
 
 import (
 	"archive/tar"
@@ -22,16 +22,22 @@ import (
 // their pause container.
 const idlerImage = "localhost/idler:1"
 
-func buildAgent(t *testing.T) string {
+func buildAgent(t testing.TB) string {
 	t.Helper()
 	agent, err := workstation.BuildAgent(t.Context(), t.TempDir())
 	require.NoError(t, err)
 	return agent
 }
 
+func agentImage(t testing.TB) string {
+	t.Helper()
+	image, _ := buildImage(t, buildAgent(t), "localhost/5spot-reclaim-agent:latest")
+	return image
+}
+
 // buildImage builds the image of a program like `make image`, for the architecture of this machine
 // only. It returns the archive and the digest.
-func buildImage(t *testing.T, program, name string) (file, digest string) {
+func buildImage(t testing.TB, program, name string) (file, digest string) {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), filepath.Base(program))
 	run(t, "go", "run", "-C", filepath.Join(controlplane.Root(), "tools", "image"), ".",
@@ -44,7 +50,7 @@ func buildImage(t *testing.T, program, name string) (file, digest string) {
 }
 
 // buildIdler builds a static binary of the idle program.
-func buildIdler(t *testing.T) []byte {
+func buildIdler(t testing.TB) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "idler")
 	require.NoError(t, controlplane.Build(t.Context(), path, "./bats/idler"))
@@ -53,7 +59,7 @@ func buildIdler(t *testing.T) []byte {
 	return program
 }
 
-func run(t *testing.T, command ...string) {
+func run(t testing.TB, command ...string) {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), command[0], command[1:]...).CombinedOutput()
 	require.NoError(t, err, "%v: %s", command, out)
@@ -61,7 +67,7 @@ func run(t *testing.T, command ...string) {
 
 // archive creates an image in the format of `docker save`. Its only layer has the program under
 // each of the names; the first one is the entry point.
-func archive(t *testing.T, image string, program []byte, names ...string) string {
+func archive(t testing.TB, image string, program []byte, names ...string) string {
 	t.Helper()
 	var files []file
 	for _, name := range names {
@@ -87,7 +93,7 @@ type file struct {
 	content []byte
 }
 
-func pack(t *testing.T, files ...file) []byte {
+func pack(t testing.TB, files ...file) []byte {
 	t.Helper()
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)

@@ -1,4 +1,4 @@
-package realnode
+package e2e
 
 import (
 	"encoding/json"

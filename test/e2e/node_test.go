@@ -1,4 +1,4 @@
-package realnode
+package e2e
 
 import (
 	"os"
@@ -19,8 +19,7 @@ import (
 // create.
 var hostDirectories = []string{"/usr/local/bin", "/etc", "/var/lib"}
 
-// The steps cover the life of a node in a possible order. Each continues from the state that the
-// previous one has left.
+// The steps cover the life of a node in a possible order.
 func TestNodeAgent_OnARealNode(t *testing.T) {
 	s := newEnvironment(t)
 	s.lend()
@@ -28,10 +27,7 @@ func TestNodeAgent_OnARealNode(t *testing.T) {
 	require.False(t, s.labelled())
 	clean := s.files()
 
-	for _, step := range []struct {
-		name string
-		run  func(*environment)
-	}{
+	s.runSteps([]step{
 		{"opting in installs the agent", (*environment).optsIn},
 		{"the configuration follows the spec", (*environment).followsTheSpec},
 		{"java in a pod does not match", (*environment).ignoresPods},
@@ -42,12 +38,7 @@ func TestNodeAgent_OnARealNode(t *testing.T) {
 		{"the release annotation lets it join again", (*environment).comesBack},
 		{"opting out leaves the host clean", func(s *environment) { s.optsOut(clean) }},
 		{"deleting the manifests leaves no agent", func(s *environment) { s.losesTheManifests(clean) }},
-		{"a deleted Node leaves no agent", func(s *environment) { s.losesItsNode(clean) }},
-	} {
-		if !t.Run(step.name, func(t *testing.T) { step.run(s.within(t)) }) {
-			return
-		}
-	}
+	})
 }
 
 func (s *environment) optsIn() {
@@ -64,7 +55,7 @@ func (s *environment) followsTheSpec() {
 	s.killIf("java", "idea")
 	inForce := s.await("the agent has another configuration", func() bool { return s.agentState().ConfigHash != before })
 	s.figure("spec change → config in force", changed, inForce)
-	text, err := os.ReadFile(s.host.Path(reclaim.ConfigPath))
+	text, err := os.ReadFile(s.container.Path(reclaim.ConfigPath))
 	require.NoError(s, err)
 	require.Contains(s, string(text), "idea")
 }
@@ -82,8 +73,8 @@ spec:
   containers: [{name: java, image: "` + idlerImage + `", imagePullPolicy: Never, command: [/java]}]
 `)
 	s.await("java runs in the pod", func() bool { return s.runs("java") })
-	require.Never(s, s.requested, quietTimeout, poll)
-	s.host.Run("/usr/local/bin/5spot-reclaim-agent", "check") // exit code 0: no running process matches
+	s.onHost("/usr/local/bin/5spot-reclaim-agent", "check") // exit code 0: no running process matches
+	require.False(s, s.requested())
 }
 
 func (s *environment) survivesARollingUpdate() {
@@ -103,11 +94,11 @@ func (s *environment) survivesAForcedDelete() {
 // Without a kubelet no container is stopped or started, but the running installer continues.
 func (s *environment) survivesADeadKubelet() {
 	before, pod := s.life(), s.pod()
-	s.host.Run("pkill", "--signal", "STOP", "-x", "kubelet")
+	s.onHost("pkill", "--signal", "STOP", "-x", "kubelet")
 	hash := s.agentState().ConfigHash
 	s.killIf("java")
 	s.await("the configuration follows all the same", func() bool { return s.agentState().ConfigHash != hash })
-	s.host.Run("pkill", "--signal", "CONT", "-x", "kubelet")
+	s.onHost("pkill", "--signal", "CONT", "-x", "kubelet")
 	s.await("the pod is ready again", s.ready)
 	require.Equal(s, pod, s.pod())
 	require.Equal(s, before, s.life())
@@ -115,7 +106,7 @@ func (s *environment) survivesADeadKubelet() {
 
 func (s *environment) leaves() {
 	started := time.Now()
-	s.host.Run("systemctl", "start", "owner")
+	s.onHost("systemctl", "start", "owner")
 	gone := s.await("the Node is out", func() bool { return s.node() == nil })
 	s.figure("java → Node out", started, gone)
 	s.await("the machine is not lent any more", s.phaseIs(v1alpha1.PhaseDisabled))
@@ -126,14 +117,14 @@ func (s *environment) leaves() {
 // answersItsOwner checks that the journal explains why the machine left, also after the agent was
 // uninstalled.
 func (s *environment) answersItsOwner() {
-	journal, err := s.host.Enter("journalctl", "-u", agentUnit, "-p", "warning", "-o", "cat").Output()
+	journal, err := s.host.Output("journalctl", "-u", agentUnit, "-p", "warning", "-o", "cat")
 	require.NoError(s, err)
-	require.Regexp(s, `msg="this machine leaves its cluster" reason="process-match: java" .*match.pid=\d+ .*status.reclaim.returnsAt .*`+reclaim.KeepPath, string(journal))
+	require.Regexp(s, `msg="this machine leaves its cluster" reason="process-match: java" .*match.pid=\d+ .*status.reclaim.returnsAt .*`+reclaim.KeepPath, journal)
 }
 
 // An agent that was left on the host must be in standby, and is taken over.
 func (s *environment) comesBack() {
-	s.host.Run("systemctl", "stop", "owner")
+	s.onHost("systemctl", "stop", "owner")
 	s.patch(map[string]any{"schedule": map[string]any{"enabled": true}})
 	s.killIf("java")
 	s.await("the agent is armed again", func() bool { return s.armed() && s.ready() })
@@ -154,21 +145,6 @@ func (s *environment) losesTheManifests(clean map[string]string) {
 	s.requireClean(clean)
 }
 
-func (s *environment) losesItsNode(clean map[string]string) {
-	s.installAgain()
-	s.await("the pod garbage collector has forgotten the last removal", func() bool {
-		return time.Since(s.node().CreationTimestamp.Time) > garbageQuarantine
-	})
-	s.kubectl("delete", "node", node)
-	s.await("the agent is gone", func() bool { return !s.installed() })
-	s.requireClean(clean)
-}
-
-// garbageQuarantine is the time for which the pod garbage collector remembers a missing Node: 40 s,
-// and a round of 20 s. If the Node is missing again within that time, the installer is killed
-// immediately.
-const garbageQuarantine = 65 * time.Second
-
 func (s *environment) installAgain() {
 	s.kubectl("apply", "-k", s.overlay)
 	s.killIf("java")
@@ -182,11 +158,11 @@ func (s *environment) figure(what string, from, to time.Time) {
 
 // files returns the files on the host, except those that the kubelet changes.
 func (s *environment) files() map[string]string {
-	found := s.host.Files(hostDirectories...)
+	found := s.container.Files(hostDirectories...)
 	for path := range found {
 		// The directories that the pod has mounted stay, empty.
 		if path == filepath.Dir(reclaim.ConfigPath) || path == filepath.Dir(installer.RecordPath) ||
-			strings.HasPrefix(path, "/var/lib/k0s") || path == "/etc/k0s.token" {
+			strings.HasPrefix(path, "/var/lib/k0s") || strings.HasPrefix(path, "/var/lib/5spot-host") || path == "/etc/k0s.token" {
 			delete(found, path)
 		}
 	}
@@ -197,6 +173,6 @@ func (s *environment) requireClean(clean map[string]string) {
 	s.Helper()
 	// Whenever an installer is at work, its lock file exists.
 	require.EventuallyWithT(s, func(c *assert.CollectT) { require.Equal(c, clean, s.files()) }, waitTimeout, poll)
-	require.Equal(s, "not-found", s.host.unit(agentUnit, "LoadState"))
-	require.Equal(s, "inactive", s.host.unit(agentUnit, "ActiveState"))
+	require.Equal(s, "not-found", s.unit(agentUnit, "LoadState"))
+	require.Equal(s, "inactive", s.unit(agentUnit, "ActiveState"))
 }

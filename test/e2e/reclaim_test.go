@@ -1,8 +1,7 @@
-package realnode
+package e2e
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -21,40 +20,34 @@ const busyPods = 20
 // TestHostScripts_OverSSH runs k0smotron's real commands for joining and cleaning up a host.
 func TestHostScripts_OverSSH(t *testing.T) {
 	s := newEnvironment(t)
-	for _, step := range []struct {
-		name string
-		run  func(*environment)
-	}{
+	s.runSteps([]step{
 		{"a host whose owner works does not join", (*environment).refusesToJoin},
-		{"the clean-up kills the pods and leaves nothing", func(s *environment) { s.reclaimed(); s.requireNoK0s() }},
+		{"the clean-up kills the pods and leaves nothing", func(s *environment) { s.reclaimed(); s.awaitCleanHost() }},
 		{"without clean-up commands the kubelet kills the pods", func(s *environment) {
 			s.cleanUpWith("true")
 			s.lendAgain()
+			s.onHost("systemctl", "stop", "5spot-guard") // it would remove k0s, which the next step needs
 			s.reclaimed()
-			require.Equal(s, "loaded", s.host.unit("k0sworker", "LoadState"))
+			require.Equal(s, "loaded", s.unit("k0sworker", "LoadState"))
 		}},
 		{"the next join removes the k0s that was left behind", func(s *environment) {
 			s.cleanUpWith()
 			s.lendAgain()
-			require.Contains(s, s.host.Run("journalctl", "-t", "5spot-join"), "Removing k0s, which is still installed")
+			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "Removing k0s, which is still installed")
 		}},
-	} {
-		if !t.Run(step.name, func(t *testing.T) { step.run(s.within(t)) }) {
-			return
-		}
-	}
+	})
 }
 
 func (s *environment) refusesToJoin() {
-	s.host.Run("systemctl", "start", "owner")
+	s.onHost("systemctl", "start", "owner")
 	s.lend("java")
 	s.await("the host refuses", func() bool {
 		reason, _ := capi.JoinRefusal(capi.FailureMessage(s.remoteMachine()))
 		return reason == capi.ProgramRuns
 	})
 	require.Nil(s, s.node())
-	require.Equal(s, "not-found", s.host.unit("k0sworker", "LoadState"))
-	s.host.Run("systemctl", "stop", "owner")
+	require.Equal(s, "not-found", s.unit("k0sworker", "LoadState"))
+	s.onHost("systemctl", "stop", "owner")
 	again := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":{"example.org/try":"again"}}}`))
 	require.NoError(s, s.env.Admin.Patch(s.Context(), s.remoteMachine(), again))
 	s.await("the machine is lent", s.phaseIs(v1alpha1.PhaseActive))
@@ -76,14 +69,14 @@ func (s *environment) reclaimed() {
 	s.apply(stubbornPods())
 	s.await("the pods run", func() bool { return s.count("stubborn") == busyPods })
 	started := time.Now()
-	s.host.Run("systemctl", "start", "owner")
+	s.onHost("systemctl", "start", "owner")
 	gone := s.await("the Node is out", func() bool { return s.node() == nil })
 	dead := s.await("the pods are dead", func() bool { return s.count("stubborn") == 0 })
 	s.figure("java → Node out", started, gone)
 	s.figure("java → last pod process dead", started, dead)
 	s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
 	s.figure("java → host clean, Machine gone", started, time.Now())
-	s.host.Run("systemctl", "stop", "owner")
+	s.onHost("systemctl", "stop", "owner")
 }
 
 func (s *environment) lendAgain() {
@@ -99,16 +92,6 @@ func (s *environment) lendAgain() {
 // are used.
 func (s *environment) cleanUpWith(commands ...string) {
 	s.patch(map[string]any{"infrastructureSpec": map[string]any{"spec": map[string]any{"customCleanUpCommands": commands}}})
-}
-
-func (s *environment) requireNoK0s() {
-	s.Helper()
-	require.Equal(s, "not-found", s.host.unit("k0sworker", "LoadState"))
-	require.Equal(s, "not-found", s.host.unit(agentUnit, "LoadState"))
-	for _, path := range []string{"/var/lib/k0s", "/run/k0s", "/run/5spot-join"} {
-		_, err := os.Stat(s.host.Path(path))
-		require.ErrorIs(s, err, os.ErrNotExist, path)
-	}
 }
 
 func stubbornPods() string {

@@ -1,4 +1,4 @@
-package realnode
+package e2e
 
 import (
 	"os"
@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
@@ -26,12 +25,18 @@ func TestRelease_LendsAndReclaims(t *testing.T) {
 	}
 	s := startWithoutSoftware(t, binaries)
 	s.installManagement(dir)
-	s.lend()
-	s.await("the machine is lent", s.phaseIs(v1alpha1.PhaseActive))
 	s.installChild(dir)
-	s.killIf("java")
-	s.await("the agent is armed, and the pod is ready", func() bool { return s.armed() && s.ready() })
-	s.leaves()
+	s.lend("java")
+	s.apply(workload)
+	s.runSteps([]step{
+		{"without the image of the agent the Node takes no pods", (*environment).takesNoPods},
+		{"with the image it does", func(s *environment) {
+			s.loadImage(dir)
+			s.await("the pod runs", func() bool { return s.runs("stubborn") })
+		}},
+		{"a killed agent is started again", (*environment).restartsItsAgent},
+		{"a host with a new address cleans itself", (*environment).leavesWithANewAddress},
+	})
 }
 
 // buildRelease builds images and manifests with the scripts of `make release`.
@@ -66,14 +71,20 @@ func (s *environment) installManagement(release string) {
 func (s *environment) installChild(release string) {
 	s.Helper()
 	s.kubectl("apply", "--server-side", "-f", filepath.Join(release, "install-child.yaml"))
+	s.kubectl("-n", reclaim.Namespace, "patch", "daemonset", daemonSet, "--type=json", // there is no registry to pull from
+		`--patch=[{"op":"add","path":"/spec/template/spec/containers/0/imagePullPolicy","value":"Never"}]`)
 	host, port := s.childAddress() // without kube-proxy, pods cannot use the Service
 	s.kubectl("-n", reclaim.Namespace, "set", "env", "daemonset/"+daemonSet, "KUBERNETES_SERVICE_HOST="+host, "KUBERNETES_SERVICE_PORT="+port)
+}
+
+func (s *environment) loadImage(release string) {
+	s.Helper()
 	image := s.kubectl("-n", reclaim.Namespace, "get", "daemonset", daemonSet, "-o", "jsonpath={.spec.template.spec.containers[0].image}")
 	name, _, _ := strings.Cut(image, "@")
 	archive, err := os.Open(s.only(release, "5spot-reclaim-agent-*.oci.tar"))
 	require.NoError(s, err)
 	defer archive.Close()
-	load := s.host.Enter("ctr", "--address=/run/k0s/containerd.sock", "--namespace=k8s.io", "images", "import", "--digests", "--base-name="+name, "-")
+	load := s.container.Enter("ctr", "--address=/run/k0s/containerd.sock", "--namespace=k8s.io", "images", "import", "--digests", "--base-name="+name, "-")
 	load.Stdin = archive
 	out, err := load.CombinedOutput()
 	require.NoError(s, err, "%s", out)

@@ -1,0 +1,148 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
+	"5spot.finos.org/node-reclaim/test/framework/vm"
+)
+
+func TestWorkstation_IsLeftAsFound(t *testing.T) {
+	s, workstation := newWorkstation(t)
+	s.onHost("/opt/test/owner.sh")
+	all, persistent := s.state("all"), s.state("")
+	s.runSteps([]step{
+		{"it joins with the lowest priority and keeps no token", (*environment).joinsAsAGuest},
+		{"a pod that allocates all memory is ended", (*environment).keepsTheOwnersMemory},
+		{"a reclaim leaves it as it was", func(s *environment) {
+			s.onHost("systemctl", "start", "owner")
+			s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
+			s.awaitCleanHost()
+			s.onHost("systemctl", "stop", "owner", "large")
+			s.requireState(all, "all")
+		}},
+		{"it stays lent after a reboot", func(s *environment) { s.staysAfterAReboot(workstation) }},
+		{"it completes its clean-up after a power cut", func(s *environment) {
+			// The clean-up waits for k0s to stop, so the power is cut in the middle of it.
+			s.onHost("sh", "-c", `kill -STOP "$(systemctl show --value -p MainPID k0sworker)" && systemctl start owner`)
+			s.await("k0s is being stopped", func() bool { return s.unit("k0sworker", "ActiveState") == "deactivating" })
+			workstation.CutPower()
+			workstation.Start()
+			s.awaitCleanHost()
+			require.Nil(s, s.node())
+			s.requireState(persistent, "")
+		}},
+	})
+}
+
+// newWorkstation is newEnvironment with an emulated workstation.
+func newWorkstation(t testing.TB) (*environment, *vm.VM) {
+	t.Helper()
+	binaries := controlplane.RequireNode(t)
+	root, idler := t.TempDir(), buildIdler(t)
+	require.NoError(t, furnish(root, []string{agentImage(t), archive(t, idlerImage, idler, "idler")}))
+	require.NoError(t, os.CopyFS(filepath.Join(root, "opt/test"), os.DirFS("workstation")))
+	kubelet, err := os.ReadFile(filepath.Join(binaries, controlplane.KubeletBinary))
+	require.NoError(t, err)
+	for name, content := range map[string][]byte{
+		"root/java": idler, "opt/kubernetes/kubelet": kubelet,
+		// These replace what only a container needs.
+		"usr/local/sbin/node-fixups": []byte("#!/bin/sh\n"),
+		"etc/k0s/containerd.toml":    []byte("version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nsandbox_image = '" + idlerImage + "'\n"),
+	} {
+		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
+		require.NoError(t, os.WriteFile(filepath.Join(root, name), content, 0o755))
+	}
+	s := &environment{TB: t, ssh: systemdnode.NewSSH(t)}
+	s.startClusters()
+	_, port := s.childAddress()
+	began := time.Now()
+	workstation := vm.Boot(t, vm.Options{Files: root, SSHPort: s.ssh.Port, Key: s.ssh.Key, APIPort: port})
+	s.figure("boot", began, time.Now())
+	s.host = workstation
+	s.installSoftware()
+	return s, workstation
+}
+
+func (s *environment) state(scope string) sets.Set[string] {
+	return sets.New(strings.Split(s.onHost("/opt/test/state.sh", scope), "\n")...)
+}
+
+func (s *environment) requireState(before sets.Set[string], scope string) {
+	s.Helper()
+	after := s.state(scope)
+	assert.Empty(s, strings.Join(sets.List(after.Difference(before)), "\n"), "left behind")
+	require.Empty(s, strings.Join(sets.List(before.Difference(after)), "\n"), "taken away")
+}
+
+func (s *environment) joinsAsAGuest() {
+	s.lend("java")
+	s.await("the agent is armed", s.armed)
+	s.requireIdle()
+	require.Equal(s, "Y", s.onHost("cat", "/sys/module/apparmor/parameters/enabled"))
+	s.await("the token is gone", func() bool { return s.onHost("find", "/etc", "-maxdepth", "1", "-name", "k0s.token") == "" })
+}
+
+// requireIdle checks the top cgroups of the kubelet, containerd and a pod.
+func (s *environment) requireIdle() {
+	s.Helper()
+	require.Equal(s, "1\n1\n1", s.onHost("sh", "-c",
+		`for name in kubelet containerd idler; do cat /sys/fs/cgroup/$(cut -d/ -f2 /proc/$(pgrep -nx $name)/cgroup)/cpu.idle; done`))
+}
+
+func (s *environment) keepsTheOwnersMemory() {
+	s.applyShellPod("hungry", "exec dd if=/dev/zero of=/dev/null bs=8G count=1 iflag=fullblock")
+	s.await("the pod has failed", func() bool { return s.podStatus("hungry").Phase == corev1.PodFailed })
+	require.Regexp(s, `Memory cgroup out of memory: Killed process \d+ \(dd\)`, s.onHost("dmesg", "--level=err"))
+	require.NotEmpty(s, s.onHost("pgrep", "-x", "dd"), "the owner's program")
+}
+
+func (s *environment) staysAfterAReboot(workstation *vm.VM) {
+	s.lendAgain()
+	s.await("the agent is armed", s.armed)
+	before := s.node()
+	workstation.Reboot()
+	s.await("the kubelet reports, and has started a pod", func() bool {
+		n := s.node()
+		require.NotNil(s, n)
+		return n.Status.NodeInfo.BootID != before.Status.NodeInfo.BootID && s.onHost("sh", "-c", "pgrep -x idler; true") != "" && s.armed()
+	})
+	require.Equal(s, before.UID, s.node().UID)
+	s.requireIdle()
+}
+
+// applyShellPod runs a script in a pod, with the programs of the host. Its priority class makes the
+// kernel end the owner's programs first when the host runs out of memory.
+func (s *environment) applyShellPod(name, script string) {
+	s.apply(fmt.Sprintf(`
+apiVersion: v1
+kind: Pod
+metadata: {name: %s, namespace: default}
+spec:
+  hostNetwork: true
+  restartPolicy: Never
+  priorityClassName: system-node-critical
+  volumes: [{name: usr, hostPath: {path: /usr}}, {name: lib64, hostPath: {path: /usr/lib64}}, {name: lib, hostPath: {path: /usr/lib}}]
+  containers:
+    - {name: app, image: %q, imagePullPolicy: Never, command: [/usr/bin/sh, -c, %q],
+       volumeMounts: [{name: usr, mountPath: /usr}, {name: lib64, mountPath: /lib64}, {name: lib, mountPath: /lib}]}
+`, name, idlerImage, script))
+}
+
+func (s *environment) podStatus(name string) corev1.PodStatus {
+	pod := &corev1.Pod{}
+	require.NoError(s, s.env.ChildAdmin.Get(s.Context(), client.ObjectKey{Namespace: "default", Name: name}, pod))
+	return pod.Status
+}

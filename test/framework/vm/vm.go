@@ -1,0 +1,146 @@
+// Package vm boots a Debian 13 workstation in QEMU, for tests that need a kernel of their own:
+// cgroup v2 alone, AppArmor, process events, firewall rules, a reboot or a power cut. The processors
+// are emulated, so it needs no hardware support, and work takes about ten times as long.
+//
+// The workstation has no default route and no name server. It reaches one port of this machine's
+// loopback interface, at the same address.
+package vm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/crypto/ssh"
+
+	"5spot.finos.org/node-reclaim/agent/proctest"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/process"
+)
+
+// timeout limits a boot or a command.
+const timeout = 15 * time.Minute
+
+// Options of a workstation.
+type Options struct {
+	// Files is a directory whose content is added to the disk. Symbolic links are followed.
+	Files string
+	// SSHPort is the port of the SSH server on this machine's loopback interface. Key is the private
+	// key of root in PEM form.
+	SSHPort int
+	Key     []byte
+	// APIPort is the port of this machine's loopback interface that the workstation reaches.
+	APIPort string
+}
+
+// VM is a workstation with two processors and 4 GiB of memory.
+type VM struct {
+	t       testing.TB
+	options Options
+	signer  ssh.Signer
+	image   string
+	dir     *process.Dir
+
+	qemu   *process.Process
+	client *ssh.Client
+}
+
+// Boot starts a workstation, which ends with the test. The test is skipped without root or the
+// required programs; with CI set it fails instead.
+func Boot(t testing.TB, o Options) *VM {
+	t.Helper()
+	proctest.NeedRoot(t)
+	if _, err := exec.LookPath("qemu-system-x86_64"); err != nil || runtime.GOARCH != "amd64" {
+		controlplane.Unavailable(t, "needs an amd64 machine with the Debian package qemu-system-x86")
+	}
+	v := &VM{t: t, options: o}
+	var err error
+	v.signer, err = ssh.ParsePrivateKey(o.Key)
+	require.NoError(t, err)
+	v.dir, err = process.NewDir("vm-")
+	require.NoError(t, err)
+	t.Cleanup(func() { v.CutPower(); require.NoError(t, v.dir.Remove()) })
+	require.NoError(t, v.createDisk())
+	v.Start()
+	return v
+}
+
+// Start boots a workstation that is off, and waits until its SSH server answers.
+func (v *VM) Start() {
+	v.t.Helper()
+	var err error
+	v.qemu, err = process.Start(exec.Command("qemu-system-x86_64", "-nodefaults", "-no-reboot", "-display", "none", "-serial", "stdio",
+		"-machine", "q35,sata=off", "-accel", "tcg,thread=multi,tb-size=1024", "-cpu", "Westmere", "-smp", "2", "-m", "4096",
+		"-kernel", filepath.Join(v.image, "kernel"), "-initrd", filepath.Join(v.image, "initrd"),
+		"-append", "root=/dev/vda rw console=ttyS0 quiet panic=-1 net.ifnames=0 fsck.mode=skip no_timer_check tsc=reliable "+
+			"mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests systemd.ssh_auto=no", // these make the emulation faster
+		"-drive", "file="+v.dir.Join("disk")+",if=virtio,format=raw,cache=unsafe", "-device", "virtio-rng-pci",
+		"-nic", fmt.Sprintf("user,model=virtio,ipv6=off,hostfwd=tcp:127.0.0.1:%d-:22", v.options.SSHPort)))
+	require.NoError(v.t, err)
+	err = process.Await(context.Background(), timeout, time.Second, "the boot of the workstation", func(ctx context.Context) (bool, error) {
+		if !v.qemu.Running() {
+			return false, errors.New("QEMU has ended")
+		}
+		return strings.Contains(v.qemu.Log(), booted) && v.connect(ctx) == nil, nil
+	})
+	require.NoError(v.t, err, v.qemu.Log())
+}
+
+func (v *VM) connect(ctx context.Context) error {
+	address := fmt.Sprintf("127.0.0.1:%d", v.options.SSHPort)
+	connection, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	handshake, channels, requests, err := ssh.NewClientConn(connection, address, &ssh.ClientConfig{
+		User: "root", Auth: []ssh.AuthMethod{ssh.PublicKeys(v.signer)}, HostKeyCallback: ssh.FixedHostKey(v.signer.PublicKey()),
+	})
+	if err == nil {
+		v.client = ssh.NewClient(handshake, channels, requests)
+	}
+	return err
+}
+
+// CutPower switches the workstation off at once. What its kernel has not written to the disk is lost.
+func (v *VM) CutPower() {
+	if v.qemu != nil {
+		v.qemu.End(syscall.SIGKILL)
+	}
+}
+
+// Reboot shuts the workstation down in order and starts it again.
+func (v *VM) Reboot() {
+	v.t.Helper()
+	_, _ = v.Output("systemctl", "reboot") // may end the connection
+	select {
+	case <-v.qemu.Ended():
+	case <-time.After(timeout):
+		require.FailNow(v.t, "the workstation does not shut down", v.qemu.Log())
+	}
+	v.Start()
+}
+
+// Output runs a command as root, and returns its standard output and error.
+func (v *VM) Output(command ...string) (string, error) {
+	session, err := v.client.NewSession()
+	if err != nil {
+		return "", err
+	}
+	defer session.Close()
+	defer time.AfterFunc(timeout, v.CutPower).Stop()
+	line := "exec"
+	for _, word := range command {
+		line += " '" + strings.ReplaceAll(word, "'", `'"'"'`) + "'"
+	}
+	out, err := session.CombinedOutput(line)
+	return strings.TrimSpace(string(out)), err
+}
