@@ -56,8 +56,10 @@ func (r *Reconciler) NodesController() setup.Controller {
 	enqueue := func(queue queueing.Queue, key childcluster.ClusterKey) {
 		queue.AddAfter(ctrl.Request{NamespacedName: types.NamespacedName(key)}, sweepDelay)
 	}
-	machineGone := handler.Funcs{DeleteFunc: func(_ context.Context, e event.DeleteEvent, queue queueing.Queue) {
-		enqueue(queue, childcluster.ClusterKey{Namespace: e.Object.GetNamespace(), Name: e.Object.GetLabels()[capi.ClusterNameLabel]})
+	machineGone := handler.Funcs{DeleteFunc: func(ctx context.Context, e event.DeleteEvent, queue queueing.Queue) {
+		for _, key := range r.connectionsOf(ctx, e.Object) {
+			enqueue(queue, key)
+		}
 	}}
 	children := source.Func(func(ctx context.Context, queue queueing.Queue) error {
 		r.Children.OnConnection(func(key childcluster.ClusterKey) { enqueue(queue, key) })
@@ -77,6 +79,21 @@ func (r *Reconciler) NodesController() setup.Controller {
 			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[ctrl.Request](sweepDelay, waitingDelay),
 		},
 	}
+}
+
+// connectionsOf returns the connection of a Machine's ScheduledMachine or, if that is gone, all
+// connections to its Cluster.
+func (r *Reconciler) connectionsOf(ctx context.Context, machine client.Object) []childcluster.ClusterKey {
+	keys := []childcluster.ClusterKey{{Namespace: machine.GetNamespace(), Name: machine.GetLabels()[capi.ClusterNameLabel]}}
+	sm := &v1alpha1.ScheduledMachine{}
+	if r.Client.Get(ctx, client.ObjectKeyFromObject(machine), sm, client.UnsafeDisableDeepCopy) == nil && sm.Spec.ClusterName == keys[0].Name {
+		return []childcluster.ClusterKey{childcluster.Key(sm)}
+	}
+	siblings, _ := childcluster.SiblingsOf(ctx, r.Client, keys[0]) // a synced cache does not fail
+	for _, sibling := range siblings {
+		keys = append(keys, childcluster.Key(sibling))
+	}
+	return keys
 }
 
 // Reconcile checks the Nodes of one child cluster. It only reads informer caches unless it finds
@@ -139,6 +156,9 @@ func (w *sweeper) freeUnclaimed(ctx context.Context, key childcluster.ClusterKey
 		sm := w.presumedOwner(ctx, key, node)
 		if sm == nil && node.Annotations[v1alpha1.LentToAnnotation] != key.Namespace+"/"+key.ClusterName() {
 			continue
+		}
+		if sm != nil && childcluster.Key(sm) != key {
+			continue // it names another kubeconfig
 		}
 		since := cmp.Or(before[node.UID], w.Now())
 		seen.unclaimed[node.UID] = since

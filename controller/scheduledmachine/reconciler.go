@@ -167,7 +167,7 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	steps := []func(context.Context, *scope) error{
 		r.readSchedule, r.hold, r.readCluster, r.readMachine, r.migrate, r.readNode, advanceReplacement,
 		r.reconcileMachine, r.reconcileJoin, r.checkHealth, r.reconcileTaints,
-		r.markNode, r.checkHostClean,
+		r.markNode, r.checkHostClean, r.checkTemplates,
 	}
 	if s.deleting() {
 		steps = steps[1:] // an invalid schedule must not block the deletion

@@ -1,13 +1,38 @@
 package scheduledmachine
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
 )
+
+// checkTemplates reports an unknown field when the spec changes while the schedule is closed.
+// Otherwise a typing error would only show at night. Other errors are left to the creation.
+func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) error {
+	checked := s.sm.Status.ObservedGeneration == s.sm.Generation && s.condition(v1alpha1.ConditionStalled).reason != v1alpha1.ReasonInvalidSpec
+	if checked || s.machine != nil || s.sm.Status.InSchedule || !s.enabled() || s.sm.Spec.KillSwitch || s.deleting() {
+		return nil
+	}
+	for _, build := range []func(*v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error){capi.Bootstrap, capi.Infrastructure} {
+		object, err := build(s.sm)
+		if err != nil {
+			continue
+		}
+		if err := r.Client.Create(ctx, object.DeepCopy(), client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict)); err != nil {
+			if fault := refusalOf(s.sm, object, err); fault.Reason == v1alpha1.ReasonInvalidSpec {
+				return fault
+			}
+		}
+	}
+	return nil
+}
 
 // refusalOf returns the Fault for an object that the API server did not create. An unknown field is
 // reported with the template that has it.
