@@ -138,7 +138,7 @@ func (s *environment) node() *corev1.Node {
 // label sets the agent's label to a JSON value.
 func (s *environment) label(value string) {
 	s.t.Helper()
-	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:%s}}}`, reclaim.LabelAgent, value)
+	patch := fmt.Appendf(nil, `{"metadata":{"labels":{"kubernetes.io/os":"linux",%q:%s}}}`, reclaim.LabelAgent, value)
 	require.NoError(s.t, s.admin.Patch(s.t.Context(), s.node(), client.RawPatch(types.MergePatchType, patch)))
 }
 
