@@ -29,6 +29,8 @@ type status struct {
 	// Agent is the last state that the agent has written on the Node.
 	Agent   *reclaim.AgentState `json:"agent,omitempty"`
 	Request *requestStatus      `json:"request,omitempty"`
+	// Silent is true if that state has not been renewed in time.
+	Silent bool `json:"silent,omitempty"`
 }
 
 type configStatus struct {
@@ -89,12 +91,18 @@ func newStatus(ctx context.Context, env Env, o *options) status {
 		Node:          nodeStatus{Standing: v.Standing, Name: v.Node.Name, UID: v.Node.UID, Label: v.Node.Labels[reclaim.LabelAgent], Detail: v.Detail},
 	}
 	if agent, err := reclaim.ParseAgentState(v.Node.Annotations[reclaim.AnnotationAgentState]); err == nil {
-		s.Agent = &agent
+		s.Agent, s.Silent = &agent, expired(agent, env.Clock.Now())
 	}
 	if r, there := reclaim.RequestFrom(v.Node.Annotations, env.Clock.Now()); there {
 		s.Request = &requestStatus{r.Reason, r.At}
 	}
 	return s
+}
+
+// expired reports whether a state that this host has written is older than reclaim.RenewTimeout.
+func expired(state reclaim.AgentState, now time.Time) bool {
+	renewed, err := time.Parse(time.RFC3339, state.RenewedAt)
+	return err == nil && now.Sub(renewed) > reclaim.RenewTimeout
 }
 
 // firstView returns the first view of the Node, or Away after statusTimeout.
@@ -127,7 +135,7 @@ func (s status) code() int {
 		return ExitNotLent
 	case s.Request != nil:
 		return ExitLeaving
-	case s.Agent != nil && (s.Agent.State == reclaim.StateArmed || s.Agent.State == reclaim.StateInert) && s.Node.Standing == node.Present:
+	case s.Agent != nil && !s.Silent && (s.Agent.State == reclaim.StateArmed || s.Agent.State == reclaim.StateInert) && s.Node.Standing == node.Present:
 		return ExitOK
 	}
 	return ExitFailed
@@ -154,6 +162,9 @@ func printStatus(out io.Writer, s status) error {
 	}
 	if a := s.Agent; a != nil {
 		row("agent", "%s, mode %s, version %s, configuration %s", a.State, orNone(a.Mode), orNone(a.Version), orNone(a.ConfigHash))
+		if s.Silent {
+			row("silent", "no report since %s; see `systemctl status 5spot-reclaim-agent`", a.RenewedAt)
+		}
 		if len(a.AlreadyRunning) > 0 {
 			row("already running", "%q: counts from the next start of such a program", a.AlreadyRunning)
 		}
