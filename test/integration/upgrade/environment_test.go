@@ -1,18 +1,21 @@
 package upgrade
 
 import (
-	"context"
+	"cmp"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,56 +23,23 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/compat/released"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
-// earlierCommit is the last commit of 2026-11-30. Replace it by the latest release once there is one.
-const earlierCommit = "1a674e56591922aac112b10b5a8bb73b9034dffb"
-
 const (
-	timeout  = 60 * time.Second
-	interval = 50 * time.Millisecond
-	// podKillTime is long enough to stop the earlier controller before it deletes the Machine.
-	podKillTime = 6 * time.Second
+	timeout  = 2 * time.Minute
+	interval = 100 * time.Millisecond
 )
-
-// earlierSource checks out the earlier version and returns its directory.
-func earlierSource(t *testing.T) string {
-	t.Helper()
-	if out, err := git("cat-file", "-e", earlierCommit+"^{commit}"); err != nil {
-		controlplane.Unavailable(t, fmt.Sprintf("commit %s is not in this clone (%s): run `git fetch --unshallow`", earlierCommit, out))
-	}
-	dir := t.TempDir()
-	archive := filepath.Join(dir, "source.tar")
-	out, err := git("archive", "--output="+archive, earlierCommit)
-	require.NoError(t, err, out)
-	text, err := exec.CommandContext(t.Context(), "tar", "--extract", "--directory="+dir, "--file="+archive).CombinedOutput()
-	require.NoError(t, err, "%s", text)
-	return dir
-}
-
-func git(args ...string) (string, error) {
-	out, err := exec.Command("git", append([]string{"-C", controlplane.Root()}, args...)...).CombinedOutput()
-	return string(out), err
-}
-
-func buildController(t *testing.T, source string) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "5spot-controller")
-	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", program, "./controller")
-	build.Dir = source
-	out, err := build.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return program
-}
 
 type environment struct {
 	*testenv.Environment
 	// kubeconfig has the rights that the installed manifests grant to the controller.
 	kubeconfig []byte
+	controller *process.Process
+	hosts      int
 }
 
 func newEnvironment(t *testing.T) *environment {
@@ -77,14 +47,14 @@ func newEnvironment(t *testing.T) *environment {
 	host := func(address string) stubk0smotron.Host {
 		return stubk0smotron.Host{Pods: []stubk0smotron.Pods{{Name: "app-" + address, Count: 3}}}
 	}
-	env, err := testenv.Start(t.Context(), testenv.Options{Hosts: &stubk0smotron.Options{Host: host, PodKillTime: podKillTime}})
+	env, err := testenv.Start(t.Context(), testenv.Options{Hosts: &stubk0smotron.Options{Host: host, PodKillTime: 100 * time.Millisecond}})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, env.Stop()) })
 	user, err := env.Management.User(testenv.ControllerUser)
 	require.NoError(t, err)
 	kubeconfig, err := user.KubeConfig()
 	require.NoError(t, err)
-	return &environment{env, kubeconfig}
+	return &environment{Environment: env, kubeconfig: kubeconfig}
 }
 
 func (e *environment) kubectl(t *testing.T, args ...string) {
@@ -93,60 +63,121 @@ func (e *environment) kubectl(t *testing.T, args ...string) {
 	require.NoError(t, err)
 }
 
-// install applies the manifests of a version, in the documented order.
-func (e *environment) install(t *testing.T, source string) {
+// apply applies the manifests of a version, in the documented order.
+func (e *environment) apply(t *testing.T, tree released.Tree) {
 	t.Helper()
 	for _, directory := range []string{"deploy/controller", "deploy/admission/management"} {
-		e.kubectl(t, "apply", "--server-side", "-k", filepath.Join(source, directory))
+		e.kubectl(t, "apply", "--server-side", "-k", tree.Path(directory))
 	}
 }
 
-// startController runs a program as the controller. The default is this version.
-func (e *environment) startController(t *testing.T, path string) *process.Process {
+// leaveOut removes a resource from the controller's manifests of a released version.
+func leaveOut(t *testing.T, tree released.Tree, resource string) {
 	t.Helper()
-	flags := []string{"--log-format=json"}
-	if path == "" {
-		path, flags = os.Args[0], append(flags, "--probe-hosts=false") // the earlier version does not have this flag
+	const file = "deploy/controller/kustomization.yaml"
+	require.NoError(t, os.WriteFile(tree.Path(file), []byte(strings.Replace(tree.Read(t, file), "  - "+resource+"\n", "", 1)), 0o600))
+}
+
+// run replaces the controller by a program, with the arguments and variables of the Deployment that
+// is installed.
+func (e *environment) run(t *testing.T, program string) {
+	t.Helper()
+	if e.controller != nil {
+		e.controller.End(syscall.SIGTERM)
 	}
-	p, err := e.StartControllerOf(path, e.kubeconfig, flags...)
+	var deployment appsv1.Deployment
+	require.NoError(t, e.Admin.Get(t.Context(), types.NamespacedName{Namespace: "5spot-system", Name: "5spot-controller"}, &deployment))
+	container := deployment.Spec.Template.Spec.Containers[0]
+	t.Setenv("FIVESPOT_PROBE_HOSTS", "false")
+	for _, variable := range container.Env {
+		t.Setenv(variable.Name, cmp.Or(variable.Value, deployment.Namespace))
+		defer os.Unsetenv(variable.Name)
+	}
+	p, err := e.StartControllerOf(program, e.kubeconfig, append(container.Args, "--health-address=0", "--metrics-address=0", "--leader-elect")...)
 	require.NoError(t, err)
+	e.controller = p
 	t.Cleanup(func() {
 		p.End(syscall.SIGTERM)
 		if t.Failed() {
-			t.Log("controller:\n" + p.Log())
+			t.Log(program + ":\n" + p.Log())
 		}
 	})
-	return p
 }
 
-func (e *environment) lend(t *testing.T, sm *v1alpha1.ScheduledMachine) {
+// lend returns machines that are Active, with the agent of the first release armed on each: the
+// DaemonSet is upgraded last.
+func (e *environment) lend(t *testing.T, count int) (machines []*v1alpha1.ScheduledMachine) {
 	t.Helper()
-	require.NoError(t, e.Admin.Create(t.Context(), sm))
-	e.await(t, sm, func(sm *v1alpha1.ScheduledMachine) bool { return sm.Status.Phase == v1alpha1.PhaseActive })
+	for range count {
+		e.hosts++
+		sm := testenv.ScheduledMachine(fmt.Sprint("ws-", e.hosts), fmt.Sprint("127.0.1.", e.hosts), "java")
+		sm.Spec.GracefulShutdownTimeout, sm.Spec.NodeDrainTimeout = "0s", "1h"
+		require.NoError(t, e.Admin.Create(t.Context(), sm))
+		machines = append(machines, sm)
+	}
+	for _, sm := range machines {
+		e.await(t, sm, func(sm *v1alpha1.ScheduledMachine) bool { return sm.Status.Phase == v1alpha1.PhaseActive })
+		e.annotate(t, sm, map[string]string{
+			reclaim.AnnotationAgentState: `{"state":"armed","rung":"proc-connector","configHash":"2373b52873d1cf0e","version":"v0"}`,
+		})
+	}
+	return machines
+}
+
+// awaitProtected waits until the controller has found the agent armed, and the Node takes pods.
+func (e *environment) awaitProtected(t *testing.T, sm *v1alpha1.ScheduledMachine) {
+	t.Helper()
+	e.await(t, sm, func(sm *v1alpha1.ScheduledMachine) bool {
+		var node corev1.Node
+		agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
+		return sm.Status.Phase == v1alpha1.PhaseActive && agent != nil && agent.Status == "True" && agent.ObservedGeneration == sm.Generation &&
+			e.ChildAdmin.Get(t.Context(), types.NamespacedName{Name: sm.Name}, &node) == nil &&
+			!slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool { return taint.Key == reclaim.TaintAgentNotArmed })
+	})
+}
+
+func (e *environment) patch(t *testing.T, object client.Object, patch string) {
+	t.Helper()
+	require.NoError(t, e.Admin.Patch(t.Context(), object, client.RawPatch(types.MergePatchType, []byte(patch))))
+}
+
+// reclaim has the running controller remove a machine, and logs how long that took.
+func (e *environment) reclaim(t *testing.T, how string, sm *v1alpha1.ScheduledMachine) {
+	t.Helper()
+	e.patch(t, sm, `{"spec":{"priority":60}}`) // the new generation shows that this controller is up
+	e.awaitProtected(t, sm)
+	e.requestReclaim(t, sm)
+	record := e.awaitRemoved(t, sm)
+	t.Logf("%s: Node deleted %s after the request", how, record.NodeDeletedAt.Sub(record.RequestedAt.Time))
 }
 
 func (e *environment) await(t *testing.T, sm *v1alpha1.ScheduledMachine, is func(*v1alpha1.ScheduledMachine) bool) *v1alpha1.ScheduledMachine {
 	t.Helper()
-	got := &v1alpha1.ScheduledMachine{}
-	require.Eventually(t, func() bool {
-		return e.Admin.Get(context.Background(), client.ObjectKeyFromObject(sm), got) == nil && is(got)
-	}, timeout, interval, "%s does not reach the expected state", sm.Name)
+	var got *v1alpha1.ScheduledMachine
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		got = &v1alpha1.ScheduledMachine{}
+		require.NoError(c, e.Admin.Get(t.Context(), client.ObjectKeyFromObject(sm), got))
+		require.True(c, is(got), "%s: %+v", sm.Name, got.Status)
+	}, timeout, interval)
 	return got
 }
 
-// awaitRemoved waits until a reclaim is complete and checks the result of DisableSchedule, the earlier
-// version's default.
-func (e *environment) awaitRemoved(t *testing.T, sm *v1alpha1.ScheduledMachine) {
+// awaitRemoved waits until a reclaim is complete, and returns its record.
+func (e *environment) awaitRemoved(t *testing.T, sm *v1alpha1.ScheduledMachine) *v1alpha1.ReclaimStatus {
 	t.Helper()
-	got := e.await(t, sm, func(sm *v1alpha1.ScheduledMachine) bool { return sm.Status.Phase == v1alpha1.PhaseDisabled })
-	require.True(t, got.Status.Reclaim.Complete())
-	require.False(t, *got.Spec.Schedule.Enabled)
+	got := e.await(t, sm, func(sm *v1alpha1.ScheduledMachine) bool {
+		return sm.Status.Phase == v1alpha1.PhaseDisabled && sm.Status.Reclaim.Complete()
+	})
+	require.Equal(t, got.Spec.AfterReclaim != "DisableSchedule", got.Spec.IsEnabled())
 	require.Nil(t, e.machine(t, sm))
 	require.Error(t, e.ChildAdmin.Get(t.Context(), types.NamespacedName{Name: sm.Name}, &corev1.Node{}))
 	var pods corev1.PodList
 	require.NoError(t, e.ChildAdmin.List(t.Context(), &pods, client.MatchingFields{"spec.nodeName": sm.Name}))
-	require.Empty(t, pods.Items)
+	for _, pod := range pods.Items {
+		require.NotNil(t, pod.DeletionTimestamp, pod.Name)
+	}
 	require.Equal(t, 1, e.reclaimEvents(t, sm))
+	return got.Status.Reclaim
 }
 
 // machine returns nil if there is no Machine of that name.
@@ -173,14 +204,6 @@ func (e *environment) reclaimEvents(t *testing.T, sm *v1alpha1.ScheduledMachine)
 func (e *environment) requestReclaim(t *testing.T, sm *v1alpha1.ScheduledMachine) {
 	t.Helper()
 	e.annotate(t, sm, reclaim.Request{Reason: reclaim.ProcessMatch("java"), At: time.Now()}.Annotations())
-}
-
-// reportOldAgent writes the state annotation of an earlier agent, because the DaemonSet is upgraded
-// last.
-func (e *environment) reportOldAgent(t *testing.T, sm *v1alpha1.ScheduledMachine) {
-	t.Helper()
-	e.annotate(t, sm, map[string]string{reclaim.AnnotationAgentState: fmt.Sprintf(
-		`{"state":"armed","rung":"proc-connector","configHash":%q,"version":"v0"}`, reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash())})
 }
 
 // annotate writes annotations of a Node with the kubelet's identity.

@@ -1,4 +1,4 @@
-// Package upgrade replaces an earlier version of the controller and its manifests with this one, on
+// Package upgrade replaces each released version of the controller and its manifests with this one, on
 // real control planes.
 package upgrade
 
