@@ -60,6 +60,7 @@ type Reconciler struct {
 	Version capi.Version
 	// DrainRules reports whether the management cluster serves MachineDrainRules.
 	DrainRules bool
+	rulesRight rulesRight
 	// Hosts checks whether a host is up before its Machine is created or deleted.
 	Hosts hostprobe.Hosts
 	// LateCordon cordons a Node when its drain begins, instead of when its schedule closes.
