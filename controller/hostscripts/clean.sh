@@ -177,6 +177,7 @@ clean_up() (
   ! $installed || each_pod_cgroup kill_cgroup
   [ "$lent_as" = "$machine" ] || lent_as=
   [ -z "$lent_as" ] || begin_restore || return 0
+  [ -z "$lent_as" ] || end_idle
   ! $installed || stop_k0s
   agent=$root/usr/local/bin/5spot-reclaim-agent
   [ ! -x "$agent" ] || limit 20 "$agent" uninstall

@@ -109,7 +109,7 @@ watch() {
     [ ! -e "$record/leaving" ] || leave "its clean-up is not complete"
     observe
     [ "$node" = "$last" ] || last=$node waited=0
-    pause=$JOIN_INTERVAL
+    pause=$((waited < REGISTER_LIMIT ? JOIN_INTERVAL : INTERVAL))
     [ ! -s "$record/node" ] || pause=$INTERVAL REGISTER_LIMIT=$GONE_DELAY
     [ ! -s "$record/unit" ] || INSTALL_LIMIT=$GONE_DELAY
     case $node in

@@ -110,6 +110,8 @@ func TestGuard_PreparesSliceOnCgroupV1(t *testing.T) {
 	require.Contains(t, h.read(t, unitPath), "--cgroup-root=/5spot.slice", "k3s needs kubepods.slice")
 	require.True(t, h.has("sys/fs/cgroup/hugetlb/5spot.slice"))
 	require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/cpu/5spot.slice/cpu.idle"))
+	h.cleanUp(t, "ws-1")
+	require.Equal(t, "0\n", h.read(t, "sys/fs/cgroup/cpu/5spot.slice/cpu.idle"), "killed pods need the processor to end")
 }
 
 func TestGuard_CompletesInterruptedCleanUp(t *testing.T) {

@@ -52,6 +52,16 @@ prepare_slice() {
   done
 } 2>/dev/null
 
+# end_idle gives the slice normal priority once its pods are killed. They need the processor to release
+# their memory, and so does k0s to stop, just when the owner starts to use it.
+end_idle() {
+  for slice in $(recorded slice); do
+    for file in "$root/sys/fs/cgroup/$slice"*/cpu.idle "$root/sys/fs/cgroup/cpu/$slice"*/cpu.idle; do
+      [ ! -e "$file" ] || echo 0 >"$file"
+    done
+  done
+}
+
 # remove_cgroup removes a cgroup and those below it. The kernel keeps those with processes.
 remove_cgroup() { find "$@" -depth -type d -exec rmdir {} + 2>/dev/null; }
 
