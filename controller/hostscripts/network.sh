@@ -20,7 +20,7 @@ record_network() {
   grep -lsx 1 "$root"/proc/sys/net/ipv?/conf/*/forwarding >"$record/forwarding"
   ls "$root/sys/class/net" >"$record/links"
   ls "$root/sys/module" >"$record/modules"
-  system nft list tables >"$record/tables" || rm "$record/tables"
+  list_nftables >"$record/nftables" || rm "$record/nftables"
   system ip route show >"$record/routes" || rm "$record/routes"
 } 2>/dev/null
 
@@ -69,19 +69,27 @@ restore_firewall() {
   system ipset list -name | grep -E '^(inet6:)?(KUBE-|kube-router-|cali[46]0)' | while read -r name; do
     system ipset destroy "$name"
   done
-  system nft list tables | while read -r _ family name; do
-    case $family:$name in
-      ip*:kube-proxy | ip*:calico) ;;
-      ip*:filter | ip*:nat | ip*:mangle | ip*:raw) is_unused_table "$family" "$name" || continue ;;
+  # shellcheck disable=SC2086 # the words of an object
+  list_nftables | while read -r object; do
+    case $object in
+      "table ip"*" kube-proxy" | "table ip"*" calico") ;;
+      *" filter" | *" nat" | *" mangle" | *" raw" | *PUT | *FORWARD | *ROUTING) is_unused $object || continue ;;
       *) continue ;;
     esac
-    system nft delete table "$family" "$name"
+    system nft delete $object
   done
 }
 
-# is_unused_table reports whether a table is new and has only empty built-in chains of iptables.
-is_unused_table() {
-  is_new tables "table $1 $2" && content=$(system nft list table "$1" "$2" 2>/dev/null) || return 1
+# list_nftables prints the chains and then the tables for IPv4 and IPv6, as arguments for nft.
+list_nftables() {
+  chains=$(system nft list chains) || return 1
+  printf '%s\n' "$chains" | awk '$1 == "table" { table = $2 " " $3; print $1, table } $1 == "chain" { print $1, table, $2 }' |
+    grep -E '^[a-z]+ ip6? (filter|nat|mangle|raw|kube-proxy|calico)( |$)' | sort
+}
+
+# is_unused reports whether a table or chain is new and has only what iptables creates implicitly.
+is_unused() {
+  is_new nftables "$*" && content=$(system nft list "$@" 2>/dev/null) || return 1
   ! printf '%s\n' "$content" | grep -qvE '^[[:space:]]*(table .*|chain (INPUT|OUTPUT|FORWARD|PREROUTING|POSTROUTING) .|type .* policy accept;|[}])?$'
 }
 
@@ -126,5 +134,6 @@ restore_network() {
   while IFS= read -r file; do # the setting for all interfaces has overwritten that of each
     case $file in */all/*) ;; *) ! grep -qsx 0 "$file" || echo 1 >"$file" ;; esac
   done <"$record/forwarding"
-  ! is_new modules br_netfilter || system modprobe -r br_netfilter 2>/dev/null
+  # modprobe -r would also unload the module bridge, which deletes the bridges of the owner.
+  ! is_new modules br_netfilter || system rmmod br_netfilter 2>/dev/null
 }
