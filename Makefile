@@ -69,7 +69,7 @@ demo: controlplane ## Lend a machine to a cluster, start `java` on it, and measu
 	@exec bin/demo
 
 .PHONY: controlplane
-controlplane: ## Build etcd, kube-apiserver, kubectl and the CAPI core manager into the user's cache
+controlplane: ## Download or build etcd, kube-apiserver, kubectl and the CAPI core manager into the user's cache
 	tools/controlplane/build.sh
 
 # The test with a real node needs root, and its first build takes some minutes more. Without root, the
@@ -77,8 +77,8 @@ controlplane: ## Build etcd, kube-apiserver, kubectl and the CAPI core manager i
 node := $(if $(filter 0,$(shell id -u)),-node)
 
 .PHONY: controlplane-node
-controlplane-node: ## Build kubelet, kube-controller-manager and kube-scheduler as well
-	@hack/need.sh systemd-nspawn:systemd-container debootstrap nft:nftables
+controlplane-node: ## Provide kubelet, kube-controller-manager and kube-scheduler as well
+	@hack/need.sh systemd-nspawn:systemd-container debootstrap nft:nftables qemu-system-x86_64:qemu-system-x86 debugfs:e2fsprogs
 	tools/controlplane/build.sh node
 
 .PHONY: test-unit
@@ -103,13 +103,17 @@ bench-agent: controlplane ## Measure the agent and similar programs, into docs/b
 bench-controller: controlplane ## Measure the controller and similar programs, into docs/benchmarks/controller.md; fails when a budget is missed (an idle machine; root before Linux 6.6)
 	go run ./test/bench/controller
 
+.PHONY: bench-node
+bench-node: controlplane-node ## Measure the owner's build beside busy pods on an emulated workstation; fails when the budget is missed (root, an idle machine)
+	go test -run=NONE -bench=. -benchtime=1x -v ./test/e2e
+
 .PHONY: fuzz
 fuzz: ## Run each fuzz test for a minute (FUZZTIME)
 	@hack/fuzz.sh
 
 .PHONY: test-node
-test-node: controlplane-node ## Test the agent on a real node (systemd, containerd, kubelet); needs root
-	go test -count=1 -timeout=30m -v ./test/e2e
+test-node: controlplane-node ## Test real nodes (systemd, containerd, kubelet) one at a time, and print their times; needs root
+	go test -count=1 -timeout=60m -parallel=1 -v ./test/e2e
 
 .PHONY: bats
 bats: ## Run the shell tool's tests alone

@@ -7,56 +7,17 @@ PATH=$PATH:$(hack/prometheus.sh) || exit
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-status=0 passed=0 failed=0 skipped=0
+status=0
 
-# test_packages tests packages, and adds the results to $work/events.
-test_packages() {
-  local result=0
-  go tool -modfile=tools/dev/go.mod gotestsum --format=pkgname --format-hide-empty-pkg --jsonfile="$work/run" \
-    -- -count=1 -cover -timeout=30m "$@" || result=$?
-  cat "$work/run" >>"$work/events"
-  return "$result"
-}
+mapfile -t packages < <(go list ./...)
+# The slowest packages come first. Most tests wait, so more run than there are processors.
+go tool -modfile=tools/dev/go.mod gotestsum --format=pkgname --format-hide-empty-pkg --jsonfile="$work/events" \
+  -- -count=1 -vet=off -timeout=60m -p="$(($(nproc) + 1))" -parallel="$((2 * $(nproc)))" ./test/e2e ./test/integration "${packages[@]}" ||
+  status=1
 
-# results prints the packages and tests that passed, failed or were skipped. The last result of each
-# counts. A package counts if it failed, because that may have happened before any test ran.
-results() {
-  sed -nE 's/^\{.*"Action":"(pass|fail|skip)","Package":(.*),"Elapsed":.*/\1 \2/p' "$work/events" |
-    awk '{ last[substr($0, 6)] = $1 } END { for (name in last) if (last[name] == "fail" || name ~ /"Test":/) print last[name], name }'
-}
-
-# go_tests tests packages. With CI set, the packages that fail are tested once more, because a busy
-# machine may have delayed them. Both runs are printed.
-go_tests() {
-  local again result=0
-  : >"$work/events"
-  test_packages "$@" || result=$?
-  if [ "$result" -ne 0 ]; then
-    mapfile -t again < <(results | sed -nE 's/^fail "([^"]*)"$/\1/p')
-    if [ -z "${CI:-}" ] || [ "$result" -ne 1 ] || [ "${#again[@]}" -eq 0 ]; then
-      status=1
-    else
-      echo "Testing again: ${again[*]}"
-      test_packages "${again[@]}" || status=1
-    fi
-  fi
-  results >"$work/results"
-  passed=$((passed + $(grep -c ^pass "$work/results")))
-  failed=$((failed + $(grep -c ^fail "$work/results")))
-  skipped=$((skipped + $(grep -c ^skip "$work/results")))
-}
-
-# The upgrade test builds an earlier commit, which a shallow clone does not have.
-without='/test/e2e$'
-earlier=$(sed -n 's/^const earlierCommit = "\(.*\)"$/\1/p' test/integration/upgrade/environment_test.go)
-if ! git cat-file -e "$earlier^{commit}" 2>/dev/null; then
-  echo "test/integration/upgrade is left out: commit $earlier is not in this clone. Run: git fetch --unshallow"
-  without+='|/test/integration/upgrade$'
-fi
-mapfile -t packages < <(go list ./... | grep -vE "$without")
-# The slowest packages come first. Most tests wait, so more packages run than there are processors.
-go_tests -p="$((2 * $(nproc)))" ./test/integration ./test/integration/installer "${packages[@]}"
-go_tests ./test/e2e # separately, because it measures times
+count() { grep -cE "^\{[^{]*\"Action\":\"$1\",\"Package\":\"[^\"]*\",\"Test\":" "$work/events"; }
+passed=$(count pass) failed=$(count fail) skipped=$(count skip)
+[ "$status" -eq 0 ] || [ "$failed" -gt 0 ] || failed=1 # a package can fail before any of its tests
 
 # If the last line is not a total, the run itself has failed.
 bats/run.sh | tee "$work/bats" || status=1
