@@ -3,14 +3,10 @@ package e2e
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
-	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 )
 
@@ -24,7 +20,6 @@ type container struct{ *systemdnode.Node }
 // can import. The node has not joined a cluster.
 func bootContainer(t *testing.T, ssh *systemdnode.SSH, binaries string, images ...string) *container {
 	t.Helper()
-	requireNoKubelet(t)
 	h := &container{}
 	h.Node = systemdnode.Boot(t, systemdnode.Options{
 		Name:     "workstation",
@@ -34,7 +29,6 @@ func bootContainer(t *testing.T, ssh *systemdnode.SSH, binaries string, images .
 		// runc needs both system calls, which systemd-nspawn forbids by default.
 		Args: []string{"--capability=all", "--system-call-filter=@keyring bpf", "--bind-ro=" + binaries + ":/opt/kubernetes"},
 	})
-	t.Cleanup(func() { h.leave(); removeCgroups(t) })
 	return h
 }
 
@@ -58,15 +52,6 @@ func furnish(root string, images []string) error {
 	return nil
 }
 
-// leave cleans up, whatever state the test has ended in.
-func (h *container) leave() {
-	if h.Leader() != 0 {
-		_, _ = h.Output("k0s", "stop")
-		_, _ = h.Output("k0s", "reset")
-		h.Stop()
-	}
-}
-
 func (h *container) Output(command ...string) (string, error) {
 	out, err := h.Enter(command...).CombinedOutput()
 	return strings.TrimSpace(string(out)), err
@@ -75,35 +60,4 @@ func (h *container) Output(command ...string) (string, error) {
 func cgroupV1() bool {
 	_, err := os.Stat("/sys/fs/cgroup/memory/cgroup.procs")
 	return err == nil
-}
-
-// podCgroups returns the cgroups of pods on this machine, which include those of the node.
-func podCgroups() []string {
-	var all []string
-	for _, pattern := range []string{"/sys/fs/cgroup/kubepods*", "/sys/fs/cgroup/*/kubepods*", "/sys/fs/cgroup/*/k8s.io"} {
-		found, _ := filepath.Glob(pattern)
-		all = append(all, found...)
-	}
-	return all
-}
-
-// requireNoKubelet fails the test if this machine runs a kubelet, because its pods could not be
-// distinguished from the node's.
-func requireNoKubelet(t *testing.T) {
-	t.Helper()
-	for _, dir := range podCgroups() {
-		if processes, err := os.ReadFile(filepath.Join(dir, "cgroup.procs")); err == nil && len(processes) > 0 {
-			controlplane.Unavailable(t, "this machine runs pods itself, in "+dir)
-		}
-	}
-}
-
-// removeCgroups removes the cgroups that a kubelet and containerd leave behind.
-func removeCgroups(t *testing.T) {
-	t.Helper()
-	for _, dir := range podCgroups() {
-		out, err := exec.Command("find", dir, "-depth", "-type", "d", "-exec", "rmdir", "{}", ";").CombinedOutput()
-		require.NoError(t, err, "%s", out)
-	}
-	require.Empty(t, podCgroups())
 }

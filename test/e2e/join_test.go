@@ -19,6 +19,7 @@ import (
 // TestJoinCommand_OverSSH runs the check of the host in every way in which k0smotron may run it. A
 // command after it shows whether k0smotron would continue.
 func TestJoinCommand_OverSSH(t *testing.T) {
+	t.Parallel()
 	server := systemdnode.NewSSH(t)
 	n := systemdnode.Boot(t, systemdnode.Options{Name: "ws-1", SSH: server})
 	n.Run("cp", "/bin/sleep", "/root/idea")

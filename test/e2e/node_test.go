@@ -21,6 +21,7 @@ var hostDirectories = []string{"/usr/local/bin", "/etc", "/var/lib"}
 
 // The steps cover the life of a node in a possible order.
 func TestNodeAgent_OnARealNode(t *testing.T) {
+	t.Parallel()
 	s := newEnvironment(t)
 	s.lend()
 	s.await("the machine is lent", func() bool { return s.phaseIs(v1alpha1.PhaseActive)() && s.node() != nil })

@@ -19,6 +19,7 @@ const busyPods = 20
 
 // TestHostScripts_OverSSH runs k0smotron's real commands for joining and cleaning up a host.
 func TestHostScripts_OverSSH(t *testing.T) {
+	t.Parallel()
 	s := newEnvironment(t)
 	s.runSteps([]step{
 		{"a host whose owner works does not join", (*environment).refusesToJoin},
@@ -68,6 +69,7 @@ func (s *environment) reclaimed() {
 	s.await("the agent is armed", s.armed)
 	s.apply(stubbornPods())
 	s.await("the pods run", func() bool { return s.count("stubborn") == busyPods })
+	s.requireIdle()
 	started := time.Now()
 	s.onHost("systemctl", "start", "owner")
 	gone := s.await("the Node is out", func() bool { return s.node() == nil })

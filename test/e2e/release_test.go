@@ -18,6 +18,7 @@ import (
 // a registry. RELEASE is the directory of the release. By default the test builds the files that it
 // needs.
 func TestRelease_LendsAndReclaims(t *testing.T) {
+	t.Parallel()
 	binaries := controlplane.RequireNode(t)
 	dir := os.Getenv("RELEASE")
 	if dir == "" {

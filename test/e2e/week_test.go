@@ -14,6 +14,7 @@ import (
 
 // Workstations are switched off, suspended, and used at times at which they are lent.
 func TestScheduledMachine_HostOffAsleepOrInUse(t *testing.T) {
+	t.Parallel()
 	s := newEnvironment(t)
 	s.runSteps([]step{
 		{"a host that is off when the schedule starts joins after its boot", (*environment).joinsAfterItsBoot},

@@ -20,6 +20,7 @@ import (
 )
 
 func TestWorkstation_IsLeftAsFound(t *testing.T) {
+	t.Parallel()
 	s, workstation := newWorkstation(t)
 	s.onHost("/opt/test/owner.sh")
 	all, persistent := s.state("all"), s.state("")
@@ -58,9 +59,8 @@ func newWorkstation(t testing.TB) (*environment, *vm.VM) {
 	require.NoError(t, err)
 	for name, content := range map[string][]byte{
 		"root/java": idler, "opt/kubernetes/kubelet": kubelet,
-		// These replace what only a container needs.
-		"usr/local/sbin/node-fixups": []byte("#!/bin/sh\n"),
-		"etc/k0s/containerd.toml":    []byte("version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nsandbox_image = '" + idlerImage + "'\n"),
+		// Without the restrictions that a container needs.
+		"etc/k0s/containerd.toml": []byte("version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nsandbox_image = '" + idlerImage + "'\n"),
 	} {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(root, name), content, 0o755))
@@ -99,7 +99,8 @@ func (s *environment) joinsAsAGuest() {
 func (s *environment) requireIdle() {
 	s.Helper()
 	require.Equal(s, "1\n1\n1", s.onHost("sh", "-c",
-		`for name in kubelet containerd idler; do cat /sys/fs/cgroup/$(cut -d/ -f2 /proc/$(pgrep -nx $name)/cgroup)/cpu.idle; done`))
+		`cd /sys/fs/cgroup/cpu 2>/dev/null || cd /sys/fs/cgroup
+for name in kubelet containerd idler; do cat $(grep -m1 -E ':cpu[:,]|^0::' /proc/$(pgrep -nx $name)/cgroup | cut -d/ -f2)/cpu.idle; done`))
 }
 
 func (s *environment) keepsTheOwnersMemory() {

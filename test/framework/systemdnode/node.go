@@ -168,10 +168,8 @@ func (n *Node) Stop() {
 		n.nspawn.End(syscall.SIGKILL)
 	}
 	n.leader = 0
-	for _, hierarchy := range []string{"", "unified", "systemd"} {
-		top := filepath.Join("/sys/fs/cgroup", hierarchy, n.cgroup())
-		_ = exec.Command("find", top, "-depth", "-type", "d", "-exec", "rmdir", "{}", ";").Run()
-	}
+	own := "*/" + n.cgroup()
+	_ = exec.Command("find", "/sys/fs/cgroup", "-type", "d", "(", "-path", own, "-o", "-path", own+"/*", ")", "-delete").Run()
 }
 
 func (n *Node) await(what string, done func() bool) {

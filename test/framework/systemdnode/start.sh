@@ -14,5 +14,15 @@ for root in /sys/fs/cgroup /sys/fs/cgroup/unified /sys/fs/cgroup/systemd; do
     echo $$ >"$root/5spot-${layer##*/}/cgroup.procs"
   fi
 done
+# On cgroup v1, the node's pods and priorities would otherwise be at the top of this machine's hierarchies.
+memberships=$(</proc/self/cgroup)
+while IFS=: read -r _ controllers path; do
+  parent=/sys/fs/cgroup/$controllers$path
+  [[ -n $controllers && -d $parent ]] || continue
+  own=$parent/5spot-${layer##*/}
+  mkdir -p "$own"
+  for file in cpuset.cpus cpuset.mems; do [[ ! -e $own/$file ]] || cat "$parent/$file" >"$own/$file"; done
+  echo $$ >"$own/cgroup.procs"
+done <<<"$memberships"
 mount -t overlay overlay -o "lowerdir=$lower,upperdir=$layer/upper,workdir=$layer/work" "$layer/root"
 exec systemd-nspawn --directory="$layer/root" "$@" </dev/null

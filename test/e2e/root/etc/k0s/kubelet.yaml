@@ -5,7 +5,7 @@ cgroupDriver: cgroupfs # as under k0s
 enforceNodeAllocatable: [pods]
 authentication: {anonymous: {enabled: false}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
-address: 127.0.0.1
+enableServer: false # containers share the ports of this machine
 healthzPort: 0
 containerRuntimeEndpoint: unix:///run/k0s/containerd.sock
 failSwapOn: false
