@@ -23,8 +23,6 @@ type incident struct {
 	// program. repair ends a cause that the product cannot end.
 	strike                func(*testing.T, *sim.World, []*sim.Host)
 	each, atStart, repair step
-	// limit replaces besideLimit where the product is known to need longer.
-	limit time.Duration
 }
 
 type step = func(*testing.T, *sim.World, *sim.Host)
@@ -64,6 +62,7 @@ func incidents() []incident {
 		{name: "the join token has expired", early: true, each: expireToken},
 		{name: "the child cluster gets a new CA", each: do((*sim.Host).RevokeCredential)},
 		{name: "the management cluster is restored to before the join", early: true, strike: restoreManagement},
+		{name: "the backup lacks the ScheduledMachine", early: true, strike: restoreWithout, repair: create},
 	}
 }
 
@@ -100,20 +99,34 @@ func restoreChild(_ *testing.T, w *sim.World, _ []*sim.Host) {
 	restore()
 }
 
-// restoreManagement restores a backup in which the schedule is closed for three more hours.
+// restoreManagement restores a backup in which the schedule is closed for three hours.
 func restoreManagement(_ *testing.T, w *sim.World, hosts []*sim.Host) {
 	lend := func(hours string) {
 		for _, h := range hosts {
 			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{hours} })
 		}
 	}
-	lend("23-18")
+	lend("22-18")
 	w.Pass(time.Minute)
 	restore := w.BackUpManagement()
 	lend("0-23")
 	w.Pass(time.Hour)
 	restore()
 }
+
+// restoreWithout restores a backup that has only the ScheduledMachine of another host.
+func restoreWithout(t *testing.T, w *sim.World, hosts []*sim.Host) {
+	for _, h := range hosts {
+		require.NoError(t, w.Management.Delete(t.Context(), h.SM()))
+	}
+	w.Lent("older")
+	restore := w.BackUpManagement()
+	apply(t, w, create, hosts...)
+	awaitLent(w, hosts, 10*time.Minute)
+	restore()
+}
+
+func create(_ *testing.T, w *sim.World, h *sim.Host) { w.Add(h.Name) }
 
 func cutPower(_ *testing.T, w *sim.World, h *sim.Host) {
 	w.At(time.Now().Add(time.Second), h.PowerOff)

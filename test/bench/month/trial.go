@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -49,7 +48,7 @@ func (i incident) try(t *testing.T) (worst outcome) {
 		worst.back = awaitLent(w, hosts, returnLimit)
 		for _, h := range hosts {
 			worst.beside, worst.joins = max(worst.beside, h.Beside()), max(worst.joins, h.Joins())
-			require.LessOrEqual(t, h.Beside(), cmp.Or(i.limit, besideLimit), "containers ran beside the program:\n%s", w.Story(h.Name))
+			require.LessOrEqual(t, h.Beside(), besideLimit, "containers ran beside the program:\n%s", w.Story(h.Name))
 		}
 	})
 	return worst
