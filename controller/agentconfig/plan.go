@@ -63,6 +63,8 @@ type observed struct {
 	configs map[string]*corev1.ConfigMap
 	// configOf has the names of this controller's ConfigMaps, by ScheduledMachine.
 	configOf map[string]string
+	// machines are the Machines of the namespace; nil if the cluster has no ScheduledMachine.
+	machines *machineIndex
 	// failed has the writes that the child cluster refused, by Node; under "" the one that concerns
 	// all Nodes.
 	failed map[string]failure
@@ -147,11 +149,20 @@ func (o *observed) plan(machines []desired) [][]action {
 		all = slices.Insert(all, 0, o.planNamespace())
 	}
 	for _, name := range o.ownedNodes() {
-		if !wanted[name] && !kept[name] {
+		if !wanted[name] && !kept[name] && !o.unclaimed(name) {
 			all = append(all, o.planCleanup(name))
 		}
 	}
 	return slices.DeleteFunc(all, func(sequence []action) bool { return len(sequence) == 0 })
+}
+
+// unclaimed reports whether a Node is lent and has no Machine, as after a restore. It keeps its
+// agent, because pods run there until it is deleted. In a cluster without ScheduledMachines no
+// request would be seen, so that is cleaned up.
+func (o *observed) unclaimed(name string) bool {
+	node := o.nodes[name]
+	return node != nil && o.machines != nil && node.Annotations[v1alpha1.LentToAnnotation] != "" &&
+		o.machines.byName[name] == nil && len(o.machines.byNode[name]) == 0
 }
 
 func (o *observed) planNamespace() []action {

@@ -76,6 +76,9 @@ func (r *Reconciler) readDesired(ctx context.Context, key childcluster.ClusterKe
 		return nil, err
 	}
 	index := indexMachines(machines)
+	if seen != nil && len(scheduled) > 0 {
+		seen.machines = &index
+	}
 	all := make([]desired, len(scheduled))
 	for i, sm := range scheduled {
 		all[i] = desired{sm: sm, list: lists[sm.UID].list}
