@@ -1,5 +1,5 @@
 // Package setup describes a controller as a value: its watches, options and reconciler. The manager
-// runs controllers from these values, and the simulation in test/bench/month runs the same handlers,
+// runs controllers from these values, and the simulation in test/sim runs the same handlers,
 // predicates and backoff in virtual time.
 package setup
 

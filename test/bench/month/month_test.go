@@ -31,7 +31,7 @@ func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
 
 func TestIncident_OwnerIsProtectedAndMachineComesBack(t *testing.T) {
 	if testing.Short() {
-		t.Skip("test/scenarios has the same incidents with one host")
+		t.Skip("simulates hundreds of hours: not run with -short")
 	}
 	for _, i := range incidents() {
 		t.Run(i.name, func(t *testing.T) {

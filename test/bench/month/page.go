@@ -32,7 +32,7 @@ func writePage(t *testing.T, out string) {
 		v.run(t)
 		v.print()
 	}
-	faults := &variant{name: "with faults", seed: 1, seeds: 12, machines: 10, faults: true}
+	faults := &variant{name: "with faults", seed: 1, seeds: 10, machines: 10, faults: true}
 	faults.run(t)
 	faults.print()
 	page := strings.Join([]string{

@@ -60,7 +60,6 @@ func (d *Direct) Do(_ context.Context, _ Call, run func() (any, error)) (any, er
 type Client struct {
 	server    *Server
 	transport Transport
-	indexed   bool
 }
 
 var _ client.Client = &Client{}
@@ -103,7 +102,7 @@ func (c *Client) List(ctx context.Context, list client.ObjectList, opts ...clien
 	if err != nil {
 		return err
 	}
-	if err := selectable(kind, (&client.ListOptions{}).ApplyOptions(opts)); err != nil && !c.indexed {
+	if err := selectable(kind, (&client.ListOptions{}).ApplyOptions(opts)); err != nil && !c.server.alone {
 		return err
 	}
 	all, err := c.transport.Do(ctx, Call{Verb: "list", Kind: kind}, func() (any, error) { return c.server.Tables.All(kind), nil })

@@ -55,10 +55,11 @@ func fill(into client.ObjectList, all []client.Object, opts ...client.ListOption
 	options.ApplyOptions(opts)
 	shared := options.UnsafeDisableDeepCopy != nil && *options.UnsafeDisableDeepCopy
 	item := reflect.ValueOf(into).Elem().FieldByName("Items").Type().Elem()
+	selects := selector(options)
 	var selected []runtime.Object
 	for _, object := range all {
 		switch {
-		case !selects(options, object):
+		case !selects(object):
 		case shared && reflect.TypeOf(object).Elem() == item:
 			selected = append(selected, object)
 		default:
@@ -73,10 +74,21 @@ func fill(into client.ObjectList, all []client.Object, opts ...client.ListOption
 	return meta.SetList(into, selected)
 }
 
-func selects(options *client.ListOptions, object client.Object) bool {
-	return (options.Namespace == "" || options.Namespace == object.GetNamespace()) &&
-		(options.LabelSelector == nil || options.LabelSelector.Matches(labels.Set(object.GetLabels()))) &&
-		(options.FieldSelector == nil || matches(options.FieldSelector, object))
+// selector returns whether the options select an object, by its fields or the controller's indexes.
+func selector(options *client.ListOptions) func(client.Object) bool {
+	byFields := func(client.Object) bool { return true }
+	if required := options.FieldSelector; required != nil {
+		byFields = func(object client.Object) bool { return required.Matches(fieldsOf(object)) }
+		for _, index := range childcluster.Indexes() {
+			if value, ok := required.RequiresExactMatch(index.Field); ok {
+				byFields = func(object client.Object) bool { return slices.Contains(index.Values(object), value) }
+			}
+		}
+	}
+	return func(object client.Object) bool {
+		return (options.Namespace == "" || options.Namespace == object.GetNamespace()) &&
+			(options.LabelSelector == nil || options.LabelSelector.Matches(labels.Set(object.GetLabels()))) && byFields(object)
+	}
 }
 
 // fieldsOf returns the fields by which the API server selects.
@@ -86,16 +98,6 @@ func fieldsOf(object client.Object) fields.Set {
 		set["spec.nodeName"], set["status.phase"] = pod.Spec.NodeName, string(pod.Status.Phase)
 	}
 	return set
-}
-
-// matches reports whether an object has the fields, or the values in the controller's indexes.
-func matches(selector fields.Selector, object client.Object) bool {
-	for _, index := range childcluster.Indexes() {
-		if value, ok := selector.RequiresExactMatch(index.Field); ok && reflect.TypeOf(index.Object) == reflect.TypeOf(object) {
-			return slices.Contains(index.Values(object), value)
-		}
-	}
-	return selector.Matches(fieldsOf(object))
 }
 
 // kindOf returns the kind of an object, or of the items of a list.

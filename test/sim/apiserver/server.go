@@ -46,7 +46,7 @@ type Server struct {
 	now     func() time.Time
 	changed func(Change)
 	version int64
-	// alone is true without a simulation, so without kubelets and a shared clock.
+	// alone is true without a simulation, so without kubelets, caches and a shared clock.
 	alone bool
 	// created numbers UIDs. Unlike version, a restore does not set it back.
 	created int

@@ -14,7 +14,7 @@ import (
 // Deleted pods wait for no kubelet, and a creationTimestamp is only what the test has set.
 func With(objects ...client.Object) *Client {
 	c := NewClient(New(NewScheme(), time.Now, func(Change) {}), &Direct{})
-	c.indexed, c.server.alone = true, true
+	c.server.alone = true
 	c.Put(objects...)
 	return c
 }
@@ -33,7 +33,7 @@ func (c *Client) Put(objects ...client.Object) {
 // Writes returns a client that calls around for every write, with the String of its Call. around
 // decides whether to call run, and returns the result.
 func (c *Client) Writes(around func(write string, run func() error) error) *Client {
-	return &Client{server: c.server, transport: writes{c.transport, around}, indexed: c.indexed}
+	return &Client{server: c.server, transport: writes{c.transport, around}}
 }
 
 type writes struct {
@@ -63,7 +63,7 @@ func (c *Client) Watch(ctx context.Context, list client.ObjectList, opts ...clie
 		others := c.server.changed
 		c.server.changed = func(change Change) {
 			switch {
-			case change.Kind != kind || !selects(options, change.Object()):
+			case change.Kind != kind || !selector(options)(change.Object()):
 			case change.Old == nil:
 				watcher.Add(change.New)
 			case change.New == nil:
