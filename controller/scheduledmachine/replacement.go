@@ -1,11 +1,13 @@
 package scheduledmachine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -97,7 +99,7 @@ func (s *scope) recordCreation() {
 		return
 	}
 	created, last := s.machine.GetCreationTimestamp(), s.sm.Status.LastScheduledTime
-	if !created.IsZero() && (last == nil || created.Sub(last.Time) > time.Minute) {
-		s.sm.Status.LastScheduledTime = &created
+	if last == nil || created.Sub(last.Time) > time.Minute {
+		s.sm.Status.LastScheduledTime = new(cmp.Or(created, metav1.NewTime(s.now)))
 	}
 }
