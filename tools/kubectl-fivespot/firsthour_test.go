@@ -89,7 +89,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 			`[{"type":"AgentReady","status":"False","reason":"Installing","message":"","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}`)
 	require.NoError(t, host.Close())
 	finds(check.Error, "policies warning.*reclaim-record", "rights error.*list secrets", "children error.*user.exec", "templates error Typo.*ws-2",
-		"ssh-keys error.*ws-2", "addresses error.*ws-1 = ws-2", "hosts warning", "agents error not armed: Installing")
+		"ssh-keys error.*ws-2", "addresses warning.*ws-1 = ws-2", "hosts warning", "agents error not armed: Installing")
 	require.NoFileExists(t, ran)
 
 	out, err = fivespot("check", "--bundle", ran+".tgz")

@@ -108,7 +108,7 @@ func (c *Checker) addresses() []Finding {
 		}
 	}
 	if slices.Sort(twice); len(twice) > 0 {
-		return about(failure("used more than once", "correct spec.infrastructureSpec.spec.address, or delete one"), twice...)
+		return about(warning("used more than once", "correct the address, unless the schedules never overlap"), twice...)
 	}
 	return ok("none is used twice in " + c.place())
 }
@@ -136,6 +136,8 @@ func state(sm *machine) []Finding {
 		return failure("phase Error: "+ready.Reason, explained(ready.Reason))
 	case meta.IsStatusConditionFalse(sm.Status.Conditions, v1alpha1.ConditionChildClusterReachable):
 		return failure("the controller does not reach the child cluster", explained(v1alpha1.ReasonNotConnected))
+	case meta.IsStatusConditionTrue(sm.Status.Conditions, v1alpha1.ConditionAddressInUse):
+		return failure("another machine uses the host", explained(v1alpha1.ConditionAddressInUse))
 	case ready.Status != metav1.ConditionTrue:
 		return warning("not ready: "+ready.Reason, explained(ready.Reason))
 	}
@@ -149,6 +151,8 @@ func (c *Checker) agent(sm *machine) []Finding {
 		return warning("no program reclaims the machine", "set spec.killIfCommands, unless it has no owner")
 	case sm.Status.NodeRef == nil:
 		return ok("none needed without a Node")
+	case sm.AgentCheck() == v1alpha1.AgentCheckOff:
+		return ok("exempt by the annotation agent-check")
 	case agent == nil:
 		return warning("no report yet", explained(v1alpha1.ConditionAgentReady))
 	case agent.Status == metav1.ConditionTrue:
