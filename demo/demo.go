@@ -14,7 +14,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/manager"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -32,14 +31,15 @@ const (
 )
 
 type demo struct {
-	settings settings
-	dir      *process.Dir
-	log      *os.File
-	env      *testenv.Environment
-	host     *workstation.Workstation
-	sm       *v1alpha1.ScheduledMachine
-	began    time.Time
-	javaPID  int
+	settings   settings
+	dir        *process.Dir
+	log        *os.File
+	env        *testenv.Environment
+	controller *process.Process
+	host       *workstation.Workstation
+	sm         *v1alpha1.ScheduledMachine
+	began      time.Time
+	javaPID    int
 	process.Cleanup
 }
 
@@ -97,9 +97,11 @@ func (d *demo) startClusters(ctx context.Context) error {
 		return ctx.Err()
 	}
 	d.say("starting 5spot-controller")
-	options := manager.Options{PodKillWait: 10 * time.Second, HealthAddress: "0", MetricsAddress: "0", LogFormat: "text", LogTo: d.log}
-	d.Run(func(ctx context.Context) error { return manager.Run(ctx, d.env.Management.Config, options) })
-	return nil
+	d.controller, err = d.env.StartController(d.env.Management.Kubeconfig, "--probe-hosts=false", "--log-format=text")
+	if err == nil {
+		d.Add(d.controller.Stop)
+	}
+	return err
 }
 
 // lend creates the ScheduledMachine and waits for its Node and pods.
@@ -125,6 +127,9 @@ func (d *demo) showLog() {
 	text, err := os.ReadFile(d.log.Name())
 	if err != nil {
 		return
+	}
+	if d.controller != nil {
+		text = append(text, d.controller.Log()...)
 	}
 	var complaints []string
 	for line := range strings.Lines(string(text)) {

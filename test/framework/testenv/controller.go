@@ -15,7 +15,7 @@ import (
 const asController = "TEST_RUN_AS_CONTROLLER"
 
 // ControllerMain runs the controller, and does not return, in a process that StartController has
-// started. TestMain calls it first.
+// started. main or TestMain calls it first.
 func ControllerMain() {
 	if os.Getenv(asController) == "" {
 		return
