@@ -18,7 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
-func execToAnnotated(ctx context.Context, scale float64) (_ report.Section, err error) {
+func execToAnnotated(ctx context.Context, w *workstation.Fixture, scale float64) (report.Section, error) {
 	s := report.Section{
 		Title: "From exec to annotated",
 		How: "The time is measured from the call that starts a process, including the fork, until a watch of the Node reports the request. Agent, API server and etcd are real. " +
@@ -26,11 +26,6 @@ func execToAnnotated(ctx context.Context, scale float64) (_ report.Section, err 
 			"The difference between these two is caused by the idle machine.",
 		Columns: []string{"p50", "p99", "max", "n"},
 	}
-	w, err := workstation.Start(ctx, needle)
-	if err != nil {
-		return s, err
-	}
-	defer func() { err = errors.Join(err, w.ControlPlane.Stop()) }()
 	n := report.Scaled(1000, scale)
 	annotated, err := annotate(ctx, w, n)
 	if err != nil {
@@ -89,8 +84,7 @@ func annotateOnce(ctx context.Context, w *workstation.Fixture, events <-chan wat
 		return 0, err
 	}
 	requested, err := awaitRequest(ctx, events)
-	_ = cmd.Process.Kill()
-	_ = cmd.Wait() // it was killed
+	end(cmd)
 	return requested.Sub(began), errors.Join(err, w.Await(ctx, "requested"), w.Clear(ctx))
 }
 

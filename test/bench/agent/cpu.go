@@ -13,7 +13,6 @@ import (
 
 	"5spot.finos.org/node-reclaim/agent/procevents"
 	"5spot.finos.org/node-reclaim/test/bench/report"
-	"5spot.finos.org/node-reclaim/test/framework/execs"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 )
 
@@ -22,34 +21,21 @@ const (
 	execBudget     = 45 * time.Microsecond
 )
 
-func cpuPerExec(ctx context.Context, scale float64) (report.Section, error) {
+func (b bench) cpuPerExec(ctx context.Context, scale float64) (report.Section, error) {
 	s := report.Section{
 		Title:   "Processor time per exec",
-		How:     fmt.Sprintf("At %d execs a second of processes that live for %s, one watcher after the other.", execsPerSecond, execs.Life),
+		How:     fmt.Sprintf("At %d execs a second of processes that live for %s, one watcher after the other.", execsPerSecond, briefLife),
 		Columns: []string{"per exec", "execs", "rate reached"},
-	}
-	self, err := os.Executable()
-	if err != nil {
-		return s, err
-	}
-	dir, err := os.MkdirTemp("", "bench-agent-")
-	if err != nil {
-		return s, err
-	}
-	defer os.RemoveAll(dir)
-	brief, err := execs.Program(dir)
-	if err != nil {
-		return s, err
 	}
 	for _, w := range []struct {
 		what    string
 		command []string
 	}{
-		{"agent, both lists", []string{self, "-" + asAgent}},
+		{"agent, both lists", []string{os.Args[0], "-agent"}},
 		{"forkstat -e exec", []string{"forkstat", "-e", "exec"}},
 		{"extrace", []string{"extrace"}},
 	} {
-		r, per, err := watcherCost(ctx, w.command, brief, report.Scaled(10*execsPerSecond, scale))
+		r, per, err := b.watcherCost(ctx, w.command, report.Scaled(10*execsPerSecond, scale))
 		if err != nil {
 			return s, fmt.Errorf("%s: %w", w.what, err)
 		}
@@ -64,14 +50,12 @@ func cpuPerExec(ctx context.Context, scale float64) (report.Section, error) {
 
 // watcherCost runs a watcher while n processes are started. It returns the watcher's processor time
 // divided by the number of execs on the machine.
-func watcherCost(ctx context.Context, command, brief []string, n int) (report.Row, time.Duration, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+func (b bench) watcherCost(ctx context.Context, command []string, n int) (report.Row, time.Duration, error) {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	if err := cmd.Start(); err != nil {
 		return report.Row{}, 0, err
 	}
-	defer func() { cancel(); _ = cmd.Wait() }()
+	defer end(cmd)
 	if err := awaitListening(ctx, cmd.Process.Pid); err != nil {
 		return report.Row{}, 0, err
 	}
@@ -81,15 +65,15 @@ func watcherCost(ctx context.Context, command, brief []string, n int) (report.Ro
 	}
 	defer stop()
 
-	cpu, began, before := report.ProcessorTime(cmd.Process.Pid), time.Now(), counter.Load()
-	if err := startFrom(ctx, asPacer, n, brief); err != nil {
+	cpu, before := report.ProcessorTime(cmd.Process.Pid), counter.Load()
+	rate, err := b.startBrief(ctx, n)
+	if err != nil {
 		return report.Row{}, 0, err
 	}
-	took := time.Since(began)
 	<-time.After(time.Second) // includes the cost of the watcher's queue
 	counted := counter.Load() - before
 	per := (report.ProcessorTime(cmd.Process.Pid) - cpu) / time.Duration(max(1, counted))
-	return report.Row{Cells: []string{report.US(per), strconv.FormatInt(counted, 10), fmt.Sprintf("%.0f/s", float64(n)/took.Seconds())}}, per, nil
+	return report.Row{Cells: []string{report.US(per), strconv.FormatInt(counted, 10), fmt.Sprintf("%.0f/s", rate)}}, per, nil
 }
 
 // awaitListening waits until a process has a socket of the proc connector: a line of

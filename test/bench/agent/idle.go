@@ -25,18 +25,13 @@ const (
 	idleBytes = 16_000_000
 )
 
-func idleCost(ctx context.Context, scale float64) (_ report.Section, err error) {
+func idleCost(ctx context.Context, w *workstation.Fixture, scale float64) (report.Section, error) {
 	s := report.Section{
 		Title: "At rest",
 		How: "The agent is armed with process events on an idle machine. For comparison, a program only keeps its own Node in memory " +
 			"through client-go's typed client, as one would write it first.",
 		Columns: []string{"of one processor", "RSS", "program file"},
 	}
-	w, err := workstation.Start(ctx, needle)
-	if err != nil {
-		return s, err
-	}
-	defer func() { err = errors.Join(err, w.ControlPlane.Stop()) }()
 	watched := time.Duration(float64(2*time.Minute) * scale)
 	agent, err := idleAgent(ctx, w, watched)
 	if err != nil {
@@ -81,11 +76,7 @@ func idleAgent(ctx context.Context, w *workstation.Fixture, watched time.Duratio
 }
 
 func idleTyped(ctx context.Context, w *workstation.Fixture, watched time.Duration) (atRest, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return atRest{}, err
-	}
-	typed, err := process.Start(exec.Command(self, "-"+asTyped, w.Kubeconfig(), w.Name))
+	typed, err := process.Start(exec.Command(os.Args[0], "-typed", w.Kubeconfig(), w.Name))
 	if err != nil {
 		return atRest{}, err
 	}
@@ -94,7 +85,7 @@ func idleTyped(ctx context.Context, w *workstation.Fixture, watched time.Duratio
 	if err := process.Await(ctx, time.Minute, 10*time.Millisecond, "the typed client", ready); err != nil {
 		return atRest{}, fmt.Errorf("%w: %s", err, typed.Log())
 	}
-	return watchRest(ctx, typed.PID(), self, watched)
+	return watchRest(ctx, typed.PID(), "/proc/self/exe", watched)
 }
 
 // watchRest measures a process after it has become idle.

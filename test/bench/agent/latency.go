@@ -10,7 +10,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
-func execToSeen(ctx context.Context, scale float64) (report.Section, error) {
+func (b bench) execToSeen(ctx context.Context, scale float64) (report.Section, error) {
 	s := report.Section{
 		Title:   "From exec to seen",
 		How:     "The time is measured from the call that starts a process, including the fork, to the match.",
@@ -21,7 +21,7 @@ func execToSeen(ctx context.Context, scale float64) (report.Section, error) {
 		poll bool
 		n    int
 	}{{"proc connector", false, 1000}, {"sweep every 250 ms", true, 100}} {
-		latencies, err := latencies(ctx, mode.poll, report.Scaled(mode.n, scale))
+		latencies, err := latencies(ctx, b.needle, mode.poll, report.Scaled(mode.n, scale))
 		if err != nil {
 			return s, err
 		}
@@ -31,12 +31,7 @@ func execToSeen(ctx context.Context, scale float64) (report.Section, error) {
 	return s, nil
 }
 
-func latencies(ctx context.Context, poll bool, n int) ([]time.Duration, error) {
-	program, remove, err := copySleep(needle)
-	if err != nil {
-		return nil, err
-	}
-	defer remove()
+func latencies(ctx context.Context, program string, poll bool, n int) ([]time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	o := observe(ctx, poll)
@@ -68,10 +63,7 @@ func latency(ctx context.Context, o *watch.Observer, program string) (time.Durat
 	if err := cmd.Start(); err != nil {
 		return 0, err
 	}
-	defer func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	}()
+	defer end(cmd)
 	for {
 		select {
 		case m := <-o.Matches():

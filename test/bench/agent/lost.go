@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"sync"
+	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"k8s.io/utils/clock"
 
 	"5spot.finos.org/node-reclaim/agent/process"
@@ -18,11 +19,11 @@ import (
 
 // lostByLifetime counts matching processes that ended before they could be read. It uses the parts
 // of the Observer, which itself returns only the first match.
-func lostByLifetime(ctx context.Context, scale float64) (report.Section, error) {
+func (b bench) lostByLifetime(ctx context.Context, scale float64) (report.Section, error) {
 	s := report.Section{
 		Title: "Lost, by lifetime",
 		How: "Matching processes that were not recognised. The lifetime is the argument of sleep; starting and ending the process takes additional time. " +
-			fmt.Sprintf("%d processes at a time, on an otherwise idle machine.", starterLanes),
+			"2 processes at a time, on an otherwise idle machine.",
 		Columns: []string{"lost", "of", "share"},
 	}
 	for _, l := range []struct {
@@ -30,7 +31,7 @@ func lostByLifetime(ctx context.Context, scale float64) (report.Section, error) 
 		n       int
 	}{{"0", 5000}, {"0.001", 5000}, {"0.002", 5000}, {"0.005", 100_000}} {
 		n := report.Scaled(l.n, scale)
-		lost, err := countLost(ctx, l.seconds, n)
+		lost, err := b.countLost(ctx, l.seconds, n)
 		if err != nil {
 			return s, err
 		}
@@ -43,82 +44,35 @@ func lostByLifetime(ctx context.Context, scale float64) (report.Section, error) 
 	return s, nil
 }
 
-func countLost(ctx context.Context, seconds string, n int) (int, error) {
-	program, remove, err := copySleep(needle)
-	if err != nil {
-		return 0, err
-	}
-	defer remove()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	feed, err := procevents.Dial(ctx, procevents.ReceiveBuffer)
-	if err != nil {
-		return 0, err
-	}
-	context.AfterFunc(ctx, func() { _ = feed.Close() })
+func (b bench) countLost(ctx context.Context, seconds string, n int) (int, error) {
 	fs, err := process.Open("/proc", os.Getpid())
 	if err != nil {
 		return 0, err
 	}
-	seen := &hits{}
-	var reader sync.WaitGroup
-	reader.Go(func() { seen.read(ctx, fs, feed) })
-	defer reader.Wait()
-	defer cancel()
-	if err := startFrom(ctx, asStarter, n, []string{program, seconds}); err != nil {
-		return 0, err
-	}
-	found, err := seen.upTo(ctx, program)
-	return n - found, err
-}
-
-// hits counts processes that were recognised.
-type hits struct {
-	mu      sync.Mutex
-	n, last int
-}
-
-func (h *hits) read(ctx context.Context, fs *process.FS, feed *procevents.Conn) {
+	defer fs.Close()
 	r := fs.NewReader(clock.RealClock{}, time.Second, func(int) {})
 	defer r.Close()
-	for m := bothLists(); ; {
+	feed, err := procevents.Dial(ctx, procevents.ReceiveBuffer)
+	if err != nil {
+		return 0, err
+	}
+	var starter errgroup.Group
+	starter.Go(func() error {
+		defer feed.Close() // all processes have ended, so an event that is still unread is lost
+		cmd := exec.CommandContext(ctx, "xargs", "--max-procs=2", "--max-args=1", b.needle)
+		cmd.Stdin = strings.NewReader(strings.Repeat(seconds+"\n", n))
+		return cmd.Run()
+	})
+	for m, lost := bothLists(), n; ; {
 		event, err := feed.Next()
 		if errors.Is(err, procevents.ErrOverflow) {
 			continue
 		}
 		if err != nil {
-			return
+			return lost, starter.Wait()
 		}
 		if hit, _ := r.Check(ctx, event.PID, m); hit != nil {
-			h.mu.Lock()
-			h.n, h.last = h.n+1, event.PID
-			h.mu.Unlock()
+			lost--
 		}
 	}
-}
-
-func (h *hits) now() (n, last int) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.n, h.last
-}
-
-// upTo returns the number of hits after all events were read. To find out, it starts another
-// process, which is not counted.
-func (h *hits) upTo(ctx context.Context, program string) (int, error) {
-	cmd := exec.CommandContext(ctx, program, "60")
-	if err := cmd.Start(); err != nil {
-		return 0, err
-	}
-	defer func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	}()
-	for ctx.Err() == nil {
-		if n, last := h.now(); last == cmd.Process.Pid {
-			return n - 1, nil
-		}
-		<-time.After(time.Millisecond)
-	}
-	return 0, ctx.Err()
 }

@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"os"
+	"os/exec"
 	"runtime"
 
 	"k8s.io/utils/clock"
@@ -11,19 +13,33 @@ import (
 	"5spot.finos.org/node-reclaim/agent/match"
 	"5spot.finos.org/node-reclaim/agent/watch"
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/test/bench/report"
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
-const (
-	// needle is the command that matches.
-	needle = "bench-needle"
-	// These flags make this program the agent, the program to compare with at rest, or one that
-	// starts processes.
-	asAgent   = "agent"
-	asTyped   = "typed"
-	asStarter = "starter"
-	asPacer   = "pacer"
-)
+// needle is the command that matches.
+const needle = "bench-needle"
+
+// bench has a temporary directory, and in it the path of a copy of sleep that matches.
+type bench struct{ dir, needle string }
+
+// inCluster gives a measurement a control plane and a workstation.
+func inCluster(measure func(context.Context, *workstation.Fixture, float64) (report.Section, error)) report.Measurement {
+	return func(ctx context.Context, scale float64) (report.Section, error) {
+		w, err := workstation.Start(ctx, needle)
+		if err != nil {
+			return report.Section{}, err
+		}
+		s, err := measure(ctx, w, scale)
+		return s, errors.Join(err, w.ControlPlane.Stop())
+	}
+}
+
+// end kills a process and waits for it.
+func end(cmd *exec.Cmd) {
+	_ = cmd.Process.Kill()
+	_ = cmd.Wait() // it was killed
+}
 
 // bothLists returns a configuration of typical size. Apart from needle, no process on the machine
 // matches it.
@@ -58,19 +74,4 @@ func watchExecs(ctx context.Context) {
 		case <-o.Modes():
 		}
 	}
-}
-
-// copySleep creates a program of that name. Its argument is the number of seconds for which it
-// runs.
-func copySleep(name string) (path string, remove func(), err error) {
-	dir, err := os.MkdirTemp("", "bench-agent-")
-	if err != nil {
-		return "", nil, err
-	}
-	remove = func() { _ = os.RemoveAll(dir) }
-	path, err = workstation.CopyOfSleep(dir, name)
-	if err != nil {
-		remove()
-	}
-	return path, remove, err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -49,11 +50,17 @@ func sweepCost(ctx context.Context, scale float64) (report.Section, error) {
 
 // sweepCosts measures each kind of sweep on a machine with n processes.
 func sweepCosts(ctx context.Context, n int) ([]time.Duration, error) {
-	stop, err := fill(ctx, n)
+	all, err := procfs.AllProcs()
 	if err != nil {
 		return nil, err
 	}
-	defer stop()
+	for range n - len(all) {
+		cmd := exec.CommandContext(ctx, "/bin/sleep", "3600", "0", "0", "0") // a typical number of arguments
+		if err := cmd.Start(); err != nil {
+			return nil, err
+		}
+		defer end(cmd)
+	}
 	fs, err := process.Open("/proc", os.Getpid())
 	if err != nil {
 		return nil, err
@@ -74,29 +81,6 @@ func sweepCosts(ctx context.Context, n int) ([]time.Duration, error) {
 	return costs, nil
 }
 
-// fill starts processes until there are n.
-func fill(ctx context.Context, n int) (stop func(), err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	var sleepers []*exec.Cmd
-	stop = func() {
-		cancel()
-		for _, cmd := range sleepers {
-			_ = cmd.Wait()
-		}
-	}
-	all, err := procfs.AllProcs()
-	for i := len(all); i < n && err == nil; i++ {
-		cmd := exec.CommandContext(ctx, "/bin/sleep", "3600", "0", "0", "0") // a typical number of arguments
-		if err = cmd.Start(); err == nil {
-			sleepers = append(sleepers, cmd)
-		}
-	}
-	if err != nil {
-		stop()
-	}
-	return stop, err
-}
-
 func agentSweep(ctx context.Context, fs *process.FS) error {
 	r := fs.NewReader(clock.RealClock{}, time.Second, func(int) {})
 	defer r.Close()
@@ -111,23 +95,11 @@ func procfsSweep(context.Context) error {
 		return err
 	}
 	for _, p := range all {
-		comm, err := p.Comm()
-		if err != nil {
-			continue
-		}
-		args, err := p.CmdLine()
-		if err != nil {
-			continue
-		}
-		for _, c := range config.MatchCommands {
-			if comm == c {
-				return fmt.Errorf("%s runs", c)
-			}
-		}
-		for _, s := range config.MatchArgvSubstrings {
-			if strings.Contains(strings.Join(args, " "), s) {
-				return fmt.Errorf("%s runs", s)
-			}
+		comm, _ := p.Comm() // empty if the process has ended
+		args, _ := p.CmdLine()
+		inArgs := func(s string) bool { return strings.Contains(strings.Join(args, " "), s) }
+		if slices.Contains(config.MatchCommands, comm) || slices.ContainsFunc(config.MatchArgvSubstrings, inArgs) {
+			return fmt.Errorf("%s runs", comm)
 		}
 	}
 	return nil

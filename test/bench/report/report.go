@@ -46,6 +46,8 @@ type Report struct {
 	// Title is the title of the page. Target is the make target that writes it.
 	Title, Target string
 	Measurements  []Measurement
+	// Partial is true if measurements are left out, so that an excuse may have no row.
+	Partial bool
 }
 
 // Write measures, and writes the page to out. It returns an error for every missed budget that is
@@ -73,6 +75,9 @@ func (r Report) Write(ctx context.Context, out, accepted string, scale float64) 
 	}
 	if err := os.WriteFile(out, []byte(page), 0o600); err != nil {
 		return fmt.Errorf("writing the report: %w", err)
+	}
+	if r.Partial {
+		scale = 0
 	}
 	return judge(sections, excuses, scale)
 }
