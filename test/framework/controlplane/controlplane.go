@@ -34,7 +34,7 @@ rules:
 // includes the time in which etcd writes its data.
 const (
 	startTimeout = 90 * time.Second
-	stopTimeout  = 20 * time.Second
+	stopTimeout  = time.Minute
 )
 
 // Options of a control plane.
@@ -115,7 +115,7 @@ func (c *ControlPlane) environment(o Options, policy string) *envtest.Environmen
 	env.ControlPlane.GetAPIServer().Configure().
 		Set("authorization-mode", "Node", "RBAC").
 		Append("enable-admission-plugins", "NodeRestriction").
-		// Otherwise the API server would wait a minute for open watches, longer than stopTimeout.
+		// Otherwise the API server would wait a minute for open watches.
 		Set("shutdown-watch-termination-grace-period", "1s").
 		Set("audit-policy-file", policy).
 		Set("audit-log-path", c.AuditLog)
