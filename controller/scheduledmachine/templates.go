@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,10 +14,10 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
-// checkTemplates reports an unknown field when the spec changes while the schedule is closed.
+// checkTemplates reports an unknown or invalid field when the spec changes while the schedule is closed.
 // Otherwise a typing error would only show at night. Other errors are left to the creation.
 func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) error {
-	checked := s.sm.Status.ObservedGeneration == s.sm.Generation && s.condition(v1alpha1.ConditionStalled).reason != v1alpha1.ReasonInvalidSpec
+	checked := s.sm.Status.ObservedGeneration == s.sm.Generation && s.condition(v1alpha1.ConditionStalled).reason == ""
 	if checked || s.machine != nil || s.sm.Status.InSchedule || !s.enabled() || s.sm.Spec.KillSwitch || s.deleting() {
 		return nil
 	}
@@ -26,7 +27,7 @@ func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) error {
 			continue
 		}
 		if err := r.Client.Create(ctx, object.DeepCopy(), client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict)); err != nil {
-			if fault := refusalOf(s.sm, object, err); fault.Reason == v1alpha1.ReasonInvalidSpec {
+			if fault := refusalOf(s.sm, object, err); fault.Reason == v1alpha1.ReasonInvalidSpec || apierrors.IsInvalid(err) {
 				return fault
 			}
 		}

@@ -8,6 +8,9 @@
 # NodeRestriction only separates kubelets from each other.
 #
 # To remove a machine for another reason, drain it or set spec.killSwitch of its ScheduledMachine.
+#
+# An administrator is a user with the verb manage on agents.5spot.finos.org. cluster-admin includes
+# it, and it can be granted to the user of a spec.kubeconfigSecretRef. No such objects exist.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -60,7 +63,7 @@ spec:
       messageExpression: >-
         "only system:node:" + object.metadata.name + " may set or change 5spot.finos.org/reclaim-* annotations of this Node, not " +
         request.userInfo.username
-    - expression: variables.itself || !variables.removesOnly || authorizer.group('*').resource('*').check('*').allowed()
+    - expression: variables.itself || !variables.removesOnly || authorizer.group('5spot.finos.org').resource('agents').check('manage').allowed()
       reason: Forbidden
       messageExpression: >-
         "only system:node:" + object.metadata.name + " and cluster administrators may remove 5spot.finos.org/reclaim-* annotations of this Node, not " +

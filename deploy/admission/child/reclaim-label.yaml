@@ -2,6 +2,9 @@
 # annotation with the controller that has set it: no agent is installed if that is another one. The
 # controller does so with an administrator's credential. A node may register itself with the label,
 # as a kubelet with --node-labels does.
+#
+# An administrator is a user with the verb manage on agents.5spot.finos.org. cluster-admin includes
+# it, and it can be granted to the user of a spec.kubeconfigSecretRef. No such objects exist.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -29,10 +32,11 @@ spec:
     - name: not-a-node-that-registers
       expression: oldObject != null || request.userInfo.username != 'system:node:' + object.metadata.name
   validations:
-    - expression: authorizer.group('*').resource('*').check('*').allowed()
+    - expression: authorizer.group('5spot.finos.org').resource('agents').check('manage').allowed()
       reason: Forbidden
       messageExpression: >-
-        "only cluster administrators may change the label 5spot.finos.org/reclaim-agent and the annotation 5spot.finos.org/projected-by of a Node, not " + request.userInfo.username
+        "only cluster administrators may change the label 5spot.finos.org/reclaim-agent and the annotation 5spot.finos.org/projected-by of a Node, not " + request.userInfo.username +
+        ", who lacks the verb manage on agents.5spot.finos.org"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,9 +1,10 @@
 # Permissions of the controller on the management cluster. They are generated from the markers in
-# the code that needs them, and the tests use every verb.
+# the code that needs them, and the tests use every verb but update, which earlier controllers need.
 #
 # These permissions include more than they seem to. RBAC cannot restrict Secrets by type, so list
 # and watch on secrets give access to every Secret in every namespace, although the controller only
-# requests those of type cluster.x-k8s.io/secret. Some of them are the administrators' kubeconfigs
+# requests those of type cluster.x-k8s.io/secret and those that a spec.kubeconfigSecretRef names.
+# Some of them are the administrators' kubeconfigs
 # of all child clusters, so a user who controls this ServiceAccount also controls those clusters.
 # Restrict access to its namespace to administrators of the platform. To protect unrelated Secrets,
 # use a management cluster only for Cluster API.

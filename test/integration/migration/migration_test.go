@@ -1,0 +1,154 @@
+package migration
+
+import (
+	"cmp"
+	"os/exec"
+	"strings"
+	"testing"
+	"text/template"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/testenv"
+)
+
+const (
+	providers = "spotschedules.5spot.finos.org/v1alpha1"
+	always    = "daysOfWeek: [mon-sun], hoursOfDay: [0-23]"
+	inline    = "schedule: {" + always + "}"
+	reference = "schedule: {apiVersion: " + providers + ", kind: TimeBasedSpotSchedule, name: always}"
+)
+
+// origin is an earlier installation: a released commit of this project, or else the version in Rust.
+type origin struct {
+	name, commit, version string
+	// lent and disabled are parts of the specs of two machines.
+	lent, disabled string
+}
+
+func TestMigration_ThereAndBack(t *testing.T) {
+	e := newEnvironment(t)
+	user, err := e.Child.User("5spot")
+	require.NoError(t, err)
+	limited, err := user.KubeConfig()
+	require.NoError(t, err)
+	e.write(t, "config", string(limited))
+	e.sh(t, `kubectl apply --server-side -k "$ROOT/deploy/schedules"; kubectl create secret generic limited --from-file=config
+		kubectl --kubeconfig child.kubeconfig apply --server-side -f install-child.yaml; `+documented(t, "secure.md", "Another kubeconfig"))
+	e.create(t, object(t, providers, "TimeBasedSpotSchedule", "always", "spec: {"+always+"}"))
+	t.Run("this version", e.testThisVersion)
+	const disabled = "schedule: {enabled: false, " + always + "}"
+	for _, o := range []origin{
+		{"rust-03", "", "v1beta1", reference + ", priority: 200, kubeconfigSecretRef: {name: limited, key: config}, kata: {kind: Secret, name: kata}", reference + ", enabled: false"},
+		{"rust-02", "", "v1alpha1", inline, disabled},
+		{"first", "1a674e56591922aac112b10b5a8bb73b9034dffb", "v1alpha1", inline, disabled},
+		{"second", "e7c6a127cab136186832b3588bd9b837b3f39ca3", "v1alpha1", "schedule: {except: ['2001-01-01'], windows: [{" + always + "}]}, returnAfter: 1h", disabled},
+	} {
+		t.Run(o.name, func(t *testing.T) { e.testOrigin(t, o) })
+	}
+}
+
+func scheduledMachine(t *testing.T, version, name, spec string) *unstructured.Unstructured {
+	t.Helper()
+	return object(t, "5spot.finos.org/"+version, "ScheduledMachine", name, `spec: {clusterName: `+testenv.Cluster+`, gracefulShutdownTimeout: 0s,
+		killIfCommands: [idea], nodeTaints: [{key: batch, effect: NoSchedule}], machineTemplate: {labels: {pool: desks}},
+		bootstrapSpec: {apiVersion: bootstrap.cluster.x-k8s.io/v1beta1, kind: K0sWorkerConfig, spec: {version: v1.34.1+k0s.0}},
+		infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta1, kind: RemoteMachine, spec: {address: `+name+`.invalid}}, `+spec+"}")
+}
+
+func (e environment) testOrigin(t *testing.T, o origin) {
+	e.write(t, "earlier-crd.yaml", o.definition(t))
+	e.sh(t, `rm -rf cache; kubectl get sm -o name | xargs -r kubectl patch --type=merge -p 'metadata: {finalizers: null}'
+		kubectl delete crd scheduledmachines.5spot.finos.org; kubectl apply -f earlier-crd.yaml; rm -r cache`)
+	lent := e.create(t, scheduledMachine(t, o.version, o.name, o.lent))
+	disabled := e.create(t, scheduledMachine(t, o.version, o.name+"-off", o.disabled))
+	specs := map[*unstructured.Unstructured]any{lent: lent.DeepCopy().Object["spec"], disabled: disabled.DeepCopy().Object["spec"]}
+	machine := e.join(t, lent, o.commit == "")
+	uid := machine.GetUID()
+
+	if o.commit == "" {
+		e.sh(t, documented(t, "versions.md", "Move from the version in Rust")+documented(t, "versions.md", "What differs afterwards"))
+	} else {
+		e.sh(t, "kubectl apply --server-side --force-conflicts -f install-management.yaml")
+	}
+	stop := e.startController(t)
+	e.await(t, lent, "phase:Active", "ready:true", "reason:TaintsApplied", "reason:Installing")
+	e.await(t, disabled, "phase:Disabled", "ready:false")
+	for sm, spec := range specs {
+		require.Subset(t, sm.Object["spec"], spec)
+	}
+	if o.version == "v1beta1" {
+		e.await(t, lent, "reason:KataNotSupported", "TimeBasedSpotSchedule always is active", "afterReclaim:DisableSchedule")
+	}
+	// Disabled in the field that the earlier version does not have.
+	e.patch(t, disabled, cmp.Or(map[string]string{"v1beta1": "spec: {enabled: true, schedule: {enabled: false}}"}[o.version], "spec: {enabled: false, schedule: {enabled: true}}"))
+	stop()
+
+	e.sh(t, "version="+o.version+"\n"+documented(t, "versions.md", "Go back to an earlier definition"))
+	for sm, spec := range specs {
+		eventually(t, func(c *assert.CollectT) {
+			require.NoError(c, e.Admin.Get(t.Context(), client.ObjectKeyFromObject(sm), sm))
+			require.Equal(c, spec, sm.Object["spec"])
+		})
+		e.requireValid(t, sm)
+	}
+	e.await(t, machine, "uid:"+string(uid), v1alpha1.OwnerUIDAnnotation)
+	require.Nil(t, machine.GetDeletionTimestamp())
+}
+
+func (o origin) definition(t *testing.T) string {
+	t.Helper()
+	if o.commit == "" {
+		var text strings.Builder
+		require.NoError(t, template.Must(template.ParseFiles("testdata/rust-crd.yaml")).Execute(&text, o.version))
+		return text.String()
+	}
+	text, err := exec.Command("git", "show", o.commit+":deploy/crds/5spot.finos.org_scheduledmachines.yaml").Output()
+	if err != nil {
+		controlplane.Unavailable(t, "commit "+o.commit+" is not in this clone: run `git fetch --unshallow`")
+	}
+	return string(text)
+}
+
+// join creates the objects and the status of a lent machine as an earlier controller did, and returns
+// the Machine.
+func (e environment) join(t *testing.T, u *unstructured.Unstructured, rust bool) *unstructured.Unstructured {
+	t.Helper()
+	sm := &v1alpha1.ScheduledMachine{}
+	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, sm))
+	machine := capi.Machine(sm, capi.V1Beta2)
+	if rust {
+		machine.SetAnnotations(nil)
+		machine.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(u, u.GroupVersionKind())})
+	}
+	for _, from := range []v1alpha1.ObjectTemplate{sm.Spec.BootstrapSpec, sm.Spec.InfrastructureSpec} {
+		e.create(t, object(t, from.APIVersion, from.Kind, sm.Name, "spec: "+string(from.Spec.Raw)))
+	}
+	e.await(t, e.create(t, machine), "nodeRef:")
+	const at = "'2026-10-15T08:00:00.123456789+00:00'"
+	require.NoError(t, e.Admin.Status().Patch(t.Context(), u, merge(t, `status: {phase: Active, inSchedule: true, lastScheduledTime: `+at+`,
+		nodeRef: {apiVersion: v1, kind: Node, name: `+sm.Name+`},
+		conditions: [{type: ReferencesValid, status: "True", reason: Valid, message: "", lastTransitionTime: `+at+`}]}`)))
+	return machine
+}
+
+// requireValid checks an object against the installed definition. It writes a copy, because an update
+// does not validate unchanged fields.
+func (e environment) requireValid(t *testing.T, sm *unstructured.Unstructured) {
+	t.Helper()
+	for _, name := range []string{sm.GetName(), sm.GetName() + "-copy"} {
+		applied := object(t, sm.GetAPIVersion(), sm.GetKind(), name, "")
+		applied.Object["spec"] = sm.Object["spec"]
+		require.NoError(t, e.Admin.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(applied), client.FieldOwner("git")))
+		applied.Object["status"] = sm.Object["status"]
+		require.NoError(t, e.Admin.Status().Update(t.Context(), applied))
+	}
+}
