@@ -146,12 +146,13 @@ func state(sm *machine) []Finding {
 
 func (c *Checker) agent(sm *machine) []Finding {
 	agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
+	required, _ := sm.AgentCheck()
 	switch {
 	case len(sm.Spec.KillIfCommands) == 0:
 		return warning("no program reclaims the machine", "set spec.killIfCommands, unless it has no owner")
 	case sm.Status.NodeRef == nil:
 		return ok("none needed without a Node")
-	case sm.AgentCheck() == v1alpha1.AgentCheckOff:
+	case required == v1alpha1.AgentCheckOff:
 		return ok("exempt by the annotation agent-check")
 	case agent == nil:
 		return warning("no report yet", explained(v1alpha1.ConditionAgentReady))
