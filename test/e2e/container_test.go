@@ -29,6 +29,8 @@ func bootContainer(t *testing.T, ssh *systemdnode.SSH, binaries string, images .
 		// runc needs both system calls, which systemd-nspawn forbids by default.
 		Args: []string{"--capability=all", "--system-call-filter=@keyring bpf", "--bind-ro=" + binaries + ":/opt/kubernetes"},
 	})
+	h.Run("/usr/local/sbin/node-fixups")
+	h.Run("systemctl", "daemon-reexec") // systemd uses only the cgroup controllers that it could write at its start
 	return h
 }
 

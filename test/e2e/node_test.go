@@ -157,13 +157,13 @@ func (s *environment) figure(what string, from, to time.Time) {
 	s.Logf("%-32s %6d ms", what, to.Sub(from).Milliseconds())
 }
 
-// files returns the files on the host, except those that the kubelet changes.
+// files returns the files on the host, except those that k0s and the join change.
 func (s *environment) files() map[string]string {
 	found := s.container.Files(hostDirectories...)
 	for path := range found {
 		// The directories that the pod has mounted stay, empty.
 		if path == filepath.Dir(reclaim.ConfigPath) || path == filepath.Dir(installer.RecordPath) ||
-			strings.HasPrefix(path, "/var/lib/k0s") || strings.HasPrefix(path, "/var/lib/5spot-host") || path == "/etc/k0s.token" {
+			strings.Contains(path, "/k0s") || strings.HasPrefix(path, "/var/lib/5spot-host") {
 			delete(found, path)
 		}
 	}

@@ -34,7 +34,7 @@ func TestHostScripts_OverSSH(t *testing.T) {
 		{"the next join removes the k0s that was left behind", func(s *environment) {
 			s.cleanUpWith()
 			s.lendAgain()
-			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "Removing k0s, which is still installed")
+			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "still installed for an earlier Machine")
 		}},
 	})
 }
