@@ -9,6 +9,9 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 status=0
 
+# The upgrade and compatibility tests build released commits.
+[ "$(git rev-parse --is-shallow-repository)" != true ] || git fetch --quiet --unshallow
+
 mapfile -t packages < <(go list ./...)
 # The slowest packages come first. Most tests wait, so more run than there are processors.
 go tool -modfile=tools/dev/go.mod gotestsum --format=pkgname --format-hide-empty-pkg --jsonfile="$work/events" \
