@@ -101,22 +101,28 @@ remove_pod_files() {
     [ ! -d "$pod" ] || remove_tree "$root"/var/log/pods/*_"${pod##*/}"
   done
   remove_cni_programs
-  [ -s "$record/containers" ] || return 0
+  [ ! -s "$record/containers" ] || remove_container_files
+  remove_cni_network
+}
+
+remove_container_files() {
   {
     printf '%s\n' "$root"/var/log/containers/* "$root"/var/lib/cni/results/* "$root"/run/containerd/runc/k8s.io/* |
       grep -Ff "$record/containers"
     grep -lsFf "$record/containers" "$root"/var/lib/cni/networks/*/*
     cat "$root"/run/k0s/containerd/*.task/*/*/address "$root"/run/k0s/containerd/*.task/*/*/bootstrap.json 2>/dev/null |
       grep -oE '/run/containerd/s/[0-9a-f]{64}' | sed "s|^|$root|"
-  } | while IFS= read -r path; do
-    remove_tree "$path"
-    case $path in "$root"/var/lib/cni/networks/*) remove_cni_network "${path%/*}" ;; esac
-  done
+  } | while IFS= read -r path; do remove_tree "$path"; done
 }
 
-# remove_cni_network removes the directory of a new network once it has no addresses.
+# remove_cni_network removes the directory of the pods' network if it is new and has no addresses.
+# containerd uses the first configuration.
 remove_cni_network() {
-  is_new paths "${1#"$root"}" && [ -z "$(find "$1" -type f ! -name lock ! -name 'last_reserved_ip.*')" ] && remove_tree "$1"
+  set -- "$root"/etc/cni/net.d/*.conf*
+  for network in "$root"/var/lib/cni/networks/*; do
+    grep -qsF "\"${network##*/}\"" "$1" && is_new paths "${network#"$root"}" &&
+      [ -z "$(find "$network" -type f ! -name lock ! -name 'last_reserved_ip.*')" ] && remove_tree "$network"
+  done
 }
 
 # remove_cni_programs removes the new plugins that a pod has copied from its image.

@@ -33,11 +33,12 @@ bundled() (
 
 # undo_rules turns the output of iptables-save into input for iptables-restore --noflush that removes
 # the cluster's chains and its rules in other chains. Podman has chains called CNI-, too, so these are
-# recognized by the IDs of the containers.
+# recognized by the IDs of the containers. The plugin portmap creates its common chains on demand.
 undo_rules() {
-  awk -v containers="$record/containers" -v shared="$(owner_has_kubernetes && echo 1)" '
+  awk -v containers="$record/containers" -v shared="$(owner_has_kubernetes && echo 1)" \
+    -v had_ports="$(grep -s CNI-HOSTPORT-DNAT "$record/nftables" | head -n 1)" '
     function clusters(chain) {
-      return (chain in of_pod) || (!shared && chain ~ /^(KUBE-|cali-)/) || (ports && !others && chain ~ /^CNI-HOSTPORT-/)
+      return (chain in of_pod) || (!shared && chain ~ /^(KUBE-|cali-)/) || (!had_ports && !others && chain ~ /^CNI-HOSTPORT-/)
     }
     function commit(  i) {
       for (i = 1; i <= rules; i++) if (!clusters(from[i]) && (clusters(to[i]) || marked[i])) undo = undo "-D" substr(rule[i], 3) "\n"
@@ -46,13 +47,13 @@ undo_rules() {
       if (undo != "") printf "%s\n%sCOMMIT\n", table, undo
     }
     BEGIN { while ((getline id <containers) > 0) known[id] }
-    /^\*/ { table = $0; rules = chains = ports = others = 0; undo = "" }
+    /^\*/ { table = $0; rules = chains = others = 0; undo = "" }
     /^:/ { name[++chains] = substr($1, 2) }
     /^-A / {
       rule[++rules] = $0; from[rules] = $2; to[rules] = ($(NF - 1) ~ /^-[jg]$/) ? $NF : ""
       marked[rules] = !shared && $0 ~ /--match-set (inet6:)?kube-router-|--comment "(cali:|allow (outbound traffic from pods|inbound traffic to pods|outbound node port traffic on)|rule to explicitly ACCEPT traffic that comply)/
       id = match($0, /id: \\"/) ? substr($0, RSTART + RLENGTH, 64) : ""
-      if ((id in known) && $NF ~ /^CNI-/) { of_pod[$NF]; ports = 1 } else if ($2 == "CNI-HOSTPORT-DNAT") others = 1
+      if ((id in known) && $NF ~ /^CNI-/) of_pod[$NF] = 1; else if ($2 == "CNI-HOSTPORT-DNAT") others = 1
     }
     /^COMMIT/ { commit() }'
 }
@@ -111,9 +112,9 @@ remove_links() {
   only_clusters=true
   for link in "$root"/sys/class/net/*; do
     { [ -e "$link" ] && is_new links "${link##*/}"; } || continue
-    case ${link##*/} in
-      kube-* | *.calico | tun-???????????) system ip link delete "${link##*/}" ;;
-      veth* | cali* | tunl0) ;;
+    case ${link##*/}:$(cat "$link/type" 2>/dev/null) in # 768 and 769 are IP-in-IP tunnels
+      kube-bridge:* | kube-dummy-if:* | kube-ipvs0:* | *.calico:* | tun-???????????:76[89]) system ip link delete "${link##*/}" ;;
+      veth* | cali* | tunl0:*) ;;
       *) only_clusters=false ;;
     esac
   done

@@ -76,6 +76,7 @@ func (h host) runPods(t *testing.T) {
 	h.touch(t, "run/netns/cni-pod", "var/lib/k0s/kubelet/pods/a-1/etc-hosts", "var/log/pods/default_a_a-1/0.log",
 		"var/log/containers/a-"+sandboxID+".log", "var/lib/cni/results/net-"+sandboxID+"-eth0", "var/lib/cni/networks/net/lock",
 		"var/lib/kubelet/device-plugins/checkpoint", "etc/k0s/containerd.toml", "opt/cni/bin/bridge", "var/lib/k0s/containerd/1/fs/bridge")
+	h.write(t, "etc/cni/net.d/10-calico.conflist", `{"name": "net"}`)
 	h.write(t, "var/lib/cni/networks/net/10.244.0.2", sandboxID+"\r\neth0")
 	h.write(t, "proc/sys/kernel/panic", "10\n")
 	h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "1\n")
