@@ -3,6 +3,7 @@
 package config
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,8 @@ type Snapshot struct {
 	Config reclaim.Config
 	// Present is true when Config was read from the file.
 	Present bool
+	// Own is true when that file was not written by the controller.
+	Own bool
 	// Fault is why the file on disk is not in force. It is nil if the file is valid or missing.
 	Fault error
 	// Warnings name the entries of the file that are skipped, or probably mistakes.
@@ -58,15 +61,20 @@ func New(path string, check func(reclaim.Config) error, log *slog.Logger) *File 
 // Read reads the file once. A missing file is an error. check refuses a configuration that cannot be
 // used on this host; the entries that cause this are skipped with a warning.
 func Read(path string, check func(reclaim.Config) error) (c reclaim.Config, warnings []string, err error) {
+	s, err := read(path, check)
+	return s.Config, s.Warnings, err
+}
+
+func read(path string, check func(reclaim.Config) error) (Snapshot, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return reclaim.Config{}, nil, fmt.Errorf("reading the configuration: %w", err)
+		return Snapshot{}, fmt.Errorf("reading the configuration: %w", err)
 	}
-	c, warnings, err = reclaim.Load(path, data, nil)
+	c, warnings, err := reclaim.Load(path, data, nil)
 	if err == nil && check(c) != nil { // check reads /proc, so it is not called per entry without need
-		return reclaim.Load(path, data, check)
+		c, warnings, err = reclaim.Load(path, data, check)
 	}
-	return c, warnings, err
+	return Snapshot{Config: c, Present: true, Own: !bytes.HasPrefix(data, []byte(reclaim.ConfigHeader)), Warnings: warnings}, err
 }
 
 // Updates delivers the first snapshot soon after Run starts, and then each change.
@@ -127,18 +135,18 @@ func (f *File) load() {
 // next returns the snapshot after reading the file once. A missing file means that there is nothing
 // to match. An invalid file changes nothing.
 func (f *File) next() Snapshot {
-	c, warnings, err := Read(f.path, f.check)
+	s, err := read(f.path, f.check)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return Snapshot{Config: reclaim.Config{PollIntervalMS: reclaim.DefaultPollIntervalMS}}
 	case err != nil:
-		return Snapshot{Config: f.current.Config, Present: f.current.Present, Fault: err}
+		return Snapshot{Config: f.current.Config, Present: f.current.Present, Own: f.current.Own, Fault: err}
 	}
-	return Snapshot{Config: c, Present: true, Warnings: warnings}
+	return s
 }
 
 func same(a, b Snapshot) bool {
-	return reflect.DeepEqual(a.Config, b.Config) && a.Present == b.Present && text(a.Fault) == text(b.Fault)
+	return reflect.DeepEqual(a.Config, b.Config) && a.Present == b.Present && a.Own == b.Own && text(a.Fault) == text(b.Fault)
 }
 
 func text(err error) string {

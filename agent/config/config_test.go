@@ -65,6 +65,18 @@ func TestFile_SkipsWhatCheckRefusesUnlessNothingIsLeft(t *testing.T) {
 	require.Contains(t, f.log.String(), ":2: matches PID 1 (skipped)")
 }
 
+func TestFile_ReportsWhoWroteTheListInForce(t *testing.T) {
+	f := New(filepath.Join(t.TempDir(), "reclaim.toml"), refuseInit, slog.New(slog.DiscardHandler))
+	own := func(text string) bool {
+		write(t, f.path, text)
+		f.load()
+		return f.current.Own
+	}
+	require.False(t, own(reclaim.ConfigHeader+"team-a/ws-1\n"+java))
+	require.True(t, own(java))
+	require.True(t, own(bad))
+}
+
 func (f followed) next() Snapshot {
 	f.t.Helper()
 	select {

@@ -30,3 +30,12 @@ func TestState_IsRenewedOnlyWhileArmed(t *testing.T) {
 		require.Zero(t, writesIn(10*reclaim.RenewInterval))
 	})
 }
+
+func TestState_ReportsAnOwnList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		a.config <- config.Snapshot{Config: javaConfig.Config, Present: true, Own: true}
+		synctest.Wait()
+		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), `"ownList":true`)
+	})
+}

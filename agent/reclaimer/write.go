@@ -116,7 +116,7 @@ func (r *Reclaimer) announceStop(ctx context.Context) {
 func (r *Reclaimer) stateText(s State) string {
 	state := reclaim.AgentState{State: string(s), Mode: r.modeText(), Version: r.opts.Version}
 	if r.config.Present {
-		state.ConfigHash = r.hash
+		state.ConfigHash, state.OwnList = r.hash, r.config.Own
 	}
 	if s == Armed {
 		state.AlreadyRunning = reclaim.ShortEntries(r.alreadyRunning())

@@ -92,4 +92,10 @@ type AgentState struct {
 	// RenewedAt is the time of an armed agent's last report, RFC 3339 in UTC. Only its change
 	// counts, because the host's clock may be wrong. A state without it does not expire.
 	RenewedAt string `json:"renewedAt,omitempty"`
+	// OwnList reports whether the configuration in force lacks ConfigHeader, so that it is maintained
+	// on the host and does not follow spec.killIfCommands.
+	OwnList bool `json:"ownList,omitempty"`
 }
+
+// ConfigHeader is the beginning of every reclaim.toml that the controller writes.
+const ConfigHeader = "# spec.killIfCommands of ScheduledMachine "
