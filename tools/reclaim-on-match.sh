@@ -33,6 +33,9 @@ Usage: reclaim-on-match.sh --node-name NAME [--config FILE] [--kubeconfig FILE] 
 Watches this machine's processes. When one matches, it writes the three 5spot.finos.org/reclaim-* annotations on the machine's own
 Node, once, and exits: the controller removes the machine from the cluster. An existing request is never overwritten.
 
+The controller cannot see this tool, and keeps pods off a Node without an agent. So on the management cluster, first run:
+  kubectl -n NAMESPACE annotate sm NAME 5spot.finos.org/agent-check=off
+
   --node-name NAME    this machine's Node (with k0smotron the name of its Machine, not the host name); not needed with --dry-run
   --config FILE       what to look for (default /etc/5spot/reclaim.toml)
   --kubeconfig FILE   the node's own credential (default the first that exists of kubelet.conf in the --data-dir of k0s,

@@ -2,12 +2,19 @@ package v1alpha1
 
 import "strings"
 
-// AgentCheckAnnotation on a ScheduledMachine relaxes the rule that its Node takes pods only while
-// the agent is armed with spec.killIfCommands.
+// AgentCheckAnnotation on a ScheduledMachine changes the rule that its Node takes pods only while
+// the agent is armed.
 const AgentCheckAnnotation = "5spot.finos.org/agent-check"
+
+// AddressAnnotation on a Machine is the SSH address for which it was created, or "" without one.
+// Machines from before the taint agent-not-armed do not have it.
+const AddressAnnotation = "5spot.finos.org/address"
 
 // Results of ScheduledMachine.AgentCheck.
 const (
+	// AgentCheckAuto is the default. It requires an armed agent, with spec.killIfCommands if the agent
+	// is known to get its list from the controller.
+	AgentCheckAuto = "auto"
 	// AgentCheckCurrentList requires an agent that is armed with spec.killIfCommands.
 	AgentCheckCurrentList = "current-list"
 	// AgentCheckOwnList requires an armed agent with any list, for agents that are installed and
@@ -18,16 +25,16 @@ const (
 )
 
 // AgentCheck returns what the Node needs to take pods. An unknown value of AgentCheckAnnotation
-// counts as AgentCheckCurrentList; known is then false.
+// counts as AgentCheckAuto; known is then false.
 func (sm *ScheduledMachine) AgentCheck() (check string, known bool) {
 	value := strings.ToLower(strings.Trim(sm.Annotations[AgentCheckAnnotation], " \t\r\n\"'"))
 	switch {
 	case len(sm.Spec.KillIfCommands) == 0:
 		return AgentCheckOff, true
-	case value == AgentCheckOff || value == AgentCheckOwnList:
+	case value == AgentCheckOff || value == AgentCheckOwnList || value == AgentCheckCurrentList:
 		return value, true
 	}
-	return AgentCheckCurrentList, value == "" || value == AgentCheckCurrentList
+	return AgentCheckAuto, value == "" || value == AgentCheckAuto
 }
 
 // Conditions of a machine that cannot be lent although its schedule is open.

@@ -9,6 +9,9 @@ const (
 	// LentToAnnotation is on the Node of a ScheduledMachine; its value is <namespace>/<clusterName>.
 	// If no Machine claims such a Node, for example after a restore, the controller removes it.
 	LentToAnnotation = "5spot.finos.org/lent-to"
+	// UnclaimedAnnotation is on a lent Node that a controller is going to delete, because it has no
+	// Machine for it. A controller that has the Machine removes the annotation, which keeps the Node.
+	UnclaimedAnnotation = "5spot.finos.org/unclaimed"
 )
 
 // Condition types for removals that are not complete.

@@ -1,7 +1,6 @@
 package agentconfig
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -149,7 +148,7 @@ func (d desired) mirror(o *observed) *verdict {
 	text := d.node.Annotations[reclaim.AnnotationAgentState]
 	if text == "" {
 		return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
-			cmp.Or(o.forbidden(), checkInstaller(d.node))))
+			o.forbidden(), d.remedy("the shell tool", v1alpha1.AgentCheckOff)))
 	}
 	state, err := reclaim.ParseAgentState(text)
 	if err != nil {
@@ -164,7 +163,7 @@ func (d desired) mirror(o *observed) *verdict {
 		return no(v1alpha1.ReasonStandby, "The agent is in standby; `5spot-reclaim-agent status` on the host shows the cause")
 	case !d.acceptsList(state):
 		return no(v1alpha1.ReasonConfigPending, "The agent runs with configuration %q instead of the current %q. %s",
-			state.ConfigHash, d.list.hash, checkInstaller(d.node))
+			state.ConfigHash, d.list.hash, d.remedy("an agent with its own list", v1alpha1.AgentCheckOwnList))
 	case state.State == reclaim.StateInert:
 		return no(v1alpha1.ReasonInert, "The agent's configuration is empty")
 	}
@@ -173,14 +172,19 @@ func (d desired) mirror(o *observed) *verdict {
 			"Already running on %s: %q. The machine leaves when such a program starts the next time; to prevent that, correct spec.killIfCommands",
 			d.node.Name, state.AlreadyRunning)}
 	}
-	return &verdict{metav1.ConditionTrue, working(state.State), fmt.Sprintf("Agent %s, %s", state.Version, state.Mode)}
+	message := fmt.Sprintf("Agent %s, %s", state.Version, state.Mode)
+	if state.ConfigHash != d.list.hash {
+		message += ", with its own list instead of spec.killIfCommands"
+	}
+	return &verdict{metav1.ConditionTrue, working(state.State), message}
 }
 
-// checkInstaller returns the remedy for an agent that does not get its program or its list.
-func checkInstaller(node *corev1.Node) string {
-	return fmt.Sprintf("If this lasts, check that the pod of DaemonSet %s/5spot-reclaim-agent on %s can pull its image and is ready; "+
-		"without that DaemonSet, annotate the ScheduledMachine with %s=%s (own agent) or =%s (shell tool)",
-		reclaim.Namespace, node.Name, v1alpha1.AgentCheckAnnotation, v1alpha1.AgentCheckOwnList, v1alpha1.AgentCheckOff)
+// remedy returns what to do about an agent that does not get its program or its list. check is the
+// value of the annotation for a host that runs tool instead.
+func (d desired) remedy(tool, check string) string {
+	return fmt.Sprintf("If this lasts, check that the pod of DaemonSet %s/5spot-reclaim-agent on %s can pull its image and is ready. "+
+		"For %s instead: `kubectl -n %s annotate --overwrite sm %s %s=%s`",
+		reclaim.Namespace, d.node.Name, tool, d.sm.Namespace, d.sm.Name, v1alpha1.AgentCheckAnnotation, check)
 }
 
 // unknownCheck returns a warning about a value of the annotation that has no effect.
@@ -188,8 +192,8 @@ func unknownCheck(sm *v1alpha1.ScheduledMachine) string {
 	if _, known := sm.AgentCheck(); known {
 		return ""
 	}
-	return fmt.Sprintf("Annotation %s is ignored, because it is %q; use %s or %s", v1alpha1.AgentCheckAnnotation,
-		reclaim.CleanReason(sm.Annotations[v1alpha1.AgentCheckAnnotation]), v1alpha1.AgentCheckOwnList, v1alpha1.AgentCheckOff)
+	return fmt.Sprintf("Annotation %s is ignored, because it is %q; use %s, %s or %s", v1alpha1.AgentCheckAnnotation,
+		reclaim.CleanReason(sm.Annotations[v1alpha1.AgentCheckAnnotation]), v1alpha1.AgentCheckCurrentList, v1alpha1.AgentCheckOwnList, v1alpha1.AgentCheckOff)
 }
 
 func working(state string) string {

@@ -13,7 +13,8 @@
 // The end of the removal enqueues the cluster.
 //
 // A Node has the taint reclaim.TaintAgentNotArmed unless its agent is armed with the current list
-// and renews its state. Package scheduledmachine removes a machine whose Node keeps that taint.
+// or its own, and renews its state. Package scheduledmachine removes a machine whose Node keeps that
+// taint.
 //
 // The Node of one of this controller's Machines is taken over from another controller, with its
 // ConfigMap: that one was moved or lost, and the owner would otherwise have no agent.

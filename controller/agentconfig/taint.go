@@ -4,9 +4,11 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -15,6 +17,15 @@ import (
 
 // Tainted reports whether a Node has the taint reclaim.TaintAgentNotArmed.
 func Tainted(node *corev1.Node) bool { return slices.ContainsFunc(node.Spec.Taints, isNotArmed) }
+
+// TaintedAt returns when the controller added that taint. It is zero if the Node has none, or has
+// registered with it.
+func TaintedAt(node *corev1.Node) time.Time {
+	if i := slices.IndexFunc(node.Spec.Taints, isNotArmed); i >= 0 && node.Spec.Taints[i].TimeAdded != nil {
+		return node.Spec.Taints[i].TimeAdded.Time
+	}
+	return time.Time{}
+}
 
 func isNotArmed(t corev1.Taint) bool {
 	return t.Key == reclaim.TaintAgentNotArmed && t.Effect == corev1.TaintEffectNoSchedule
@@ -29,17 +40,20 @@ func stateOf(node *corev1.Node) reclaim.AgentState {
 // mayTakePods reports whether the agent protects the owner, or an administrator has opted out.
 func (d desired) mayTakePods() bool {
 	label, labelled := d.node.Labels[reclaim.LabelAgent]
-	if check, _ := d.sm.AgentCheck(); check == v1alpha1.AgentCheckOff || labelled && label != reclaim.LabelAgentEnabled {
+	check, _ := d.sm.AgentCheck()
+	if check == v1alpha1.AgentCheckOff || labelled && label != reclaim.LabelAgentEnabled {
 		return true
 	}
 	state := stateOf(d.node)
-	return !d.silent && d.acceptsList(state) &&
+	// An agent of an earlier version neither renews its state nor reports whether its list is its own.
+	mayBeOwn := check == v1alpha1.AgentCheckAuto && state.RenewedAt == ""
+	return !d.silent && (d.acceptsList(state) || mayBeOwn) &&
 		slices.Contains([]string{reclaim.StateArmed, reclaim.StateRequesting, reclaim.StateRequested}, state.State)
 }
 
 func (d desired) acceptsList(state reclaim.AgentState) bool {
 	check, _ := d.sm.AgentCheck()
-	return state.ConfigHash == d.list.hash || check == v1alpha1.AgentCheckOwnList
+	return state.ConfigHash == d.list.hash || check == v1alpha1.AgentCheckOwnList || check == v1alpha1.AgentCheckAuto && state.OwnList
 }
 
 // planTaints returns one sequence for each Node whose taint has to change.
@@ -79,7 +93,9 @@ func (a action) patchTaint(ctx context.Context, c client.Client) error {
 	changed := node.DeepCopy()
 	changed.Spec.Taints = slices.DeleteFunc(changed.Spec.Taints, isNotArmed)
 	if a.verb == addTaint {
-		changed.Spec.Taints = slices.Insert(changed.Spec.Taints, 0, corev1.Taint{Key: reclaim.TaintAgentNotArmed, Effect: corev1.TaintEffectNoSchedule})
+		changed.Spec.Taints = slices.Insert(changed.Spec.Taints, 0, corev1.Taint{
+			Key: reclaim.TaintAgentNotArmed, Effect: corev1.TaintEffectNoSchedule, TimeAdded: new(metav1.Now()),
+		})
 	}
 	return c.Patch(ctx, changed, client.MergeFromWithOptions(node, client.MergeFromWithOptimisticLock{}), FieldManager)
 }

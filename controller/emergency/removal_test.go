@@ -355,6 +355,7 @@ func TestDeleteStrayNode(t *testing.T) {
 			f := newFixture(t, func(f *fixture) {
 				machine := f.machine
 				f.machine, f.node.Annotations = nil, nil
+				f.node.Labels = map[string]string{childcluster.MachineNameLabel: f.sm.Name}
 				if name == "claimed by another ScheduledMachine" {
 					f.machine = machine
 				}

@@ -39,6 +39,9 @@ func (r *Reconciler) deleteStrayNode(ctx context.Context, s *scope) (ctrl.Result
 	if err != nil || node == nil {
 		return ctrl.Result{}, err
 	}
+	if key := childcluster.Key(s.sm); lentElsewhere(node, key) || !hadMachine(&s.sm.Status) && !wasLent(node, key, s.sm) {
+		return ctrl.Result{}, nil
+	}
 	if own, err := r.ownMachine(ctx, s.sm); err != nil || own != nil {
 		return ctrl.Result{}, err
 	}
@@ -47,11 +50,16 @@ func (r *Reconciler) deleteStrayNode(ctx context.Context, s *scope) (ctrl.Result
 	} else if !stray {
 		return ctrl.Result{RequeueAfter: strayInterval}, nil
 	}
+	return ctrl.Result{}, r.freeOwnNode(ctx, s, node)
+}
+
+// freeOwnNode is freeNode, and reports that the host was not clean.
+func (r *Reconciler) freeOwnNode(ctx context.Context, s *scope, node *corev1.Node) error {
 	if err := freeNode(ctx, s.child, node); err != nil || drain.IsSilent(node) || node.DeletionTimestamp != nil {
-		return ctrl.Result{}, err
+		return err
 	}
 	hostprobe.SetNotClean(s.sm, v1alpha1.ReasonKubeletRuns, "The host had a Node without a Machine, which was deleted", r.Now())
-	return ctrl.Result{}, r.updateCondition(ctx, s)
+	return r.updateCondition(ctx, s)
 }
 
 // freeNode deletes a Node without a Machine, and its pods. The host then cleans itself.
@@ -90,6 +98,21 @@ func (s *scope) returnedNode(ctx context.Context) (*corev1.Node, error) {
 // a restore or a move the status is empty, and the Machine may follow later.
 func hadMachine(status *v1alpha1.ScheduledMachineStatus) bool {
 	return status.LastScheduledTime != nil || status.Reclaim != nil || status.Termination != nil
+}
+
+// wasLent reports whether a Node has a mark of a machine that was lent to the Cluster. Its name is
+// not enough: a Node that was joined by hand may have that of a ScheduledMachine. sm may be nil.
+func wasLent(node *corev1.Node, key childcluster.ClusterKey, sm *v1alpha1.ScheduledMachine) bool {
+	if node.Annotations[v1alpha1.LentToAnnotation] != "" {
+		return !lentElsewhere(node, key)
+	}
+	return sm != nil && node.Labels[childcluster.MachineNameLabel] == sm.Name
+}
+
+// lentElsewhere reports whether a Node is lent through another Cluster object.
+func lentElsewhere(node *corev1.Node, key childcluster.ClusterKey) bool {
+	to := node.Annotations[v1alpha1.LentToAnnotation]
+	return to != "" && to != key.Namespace+"/"+key.ClusterName()
 }
 
 // isStray reports whether a Node has no Machine, and none can follow.

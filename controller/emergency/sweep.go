@@ -45,10 +45,15 @@ type sweeper struct {
 
 // sightings has the times at which Nodes were first seen without a Machine, and with a request.
 type sightings struct {
-	unclaimed, requested map[types.UID]time.Time
+	unclaimed map[types.UID]*unclaimedNode
+	requested map[types.UID]time.Time
 	// waiting is the number of requests that are older than waitingDelay.
 	waiting int
 }
+
+// unclaimedNode has the times at which a Node was first seen without a Machine, and at which it got
+// UnclaimedAnnotation.
+type unclaimedNode struct{ since, announced time.Time }
 
 // NodesController describes the controller for Nodes that no ScheduledMachine handles. Its requests
 // name child clusters.
@@ -146,7 +151,7 @@ func (w *sweeper) freeUnclaimed(ctx context.Context, key childcluster.ClusterKey
 		return err
 	}
 	claimed, before := claimedNodes(machines), seen.unclaimed
-	seen.unclaimed = map[types.UID]time.Time{}
+	seen.unclaimed = map[types.UID]*unclaimedNode{}
 	var frees []func() error
 	for i := range nodes {
 		node := &nodes[i]
@@ -154,33 +159,49 @@ func (w *sweeper) freeUnclaimed(ctx context.Context, key childcluster.ClusterKey
 			continue
 		}
 		sm := w.presumedOwner(ctx, key, node)
-		if sm == nil && node.Annotations[v1alpha1.LentToAnnotation] != key.Namespace+"/"+key.ClusterName() {
+		if !wasLent(node, key, sm) {
 			continue
 		}
 		if sm != nil && childcluster.Key(sm) != key {
 			continue // it names another kubeconfig
 		}
-		since := cmp.Or(before[node.UID], w.Now())
-		seen.unclaimed[node.UID] = since
+		known := cmp.Or(before[node.UID], &unclaimedNode{since: w.Now()})
+		seen.unclaimed[node.UID] = known
 		frees = append(frees, func() error {
-			if due, err := w.isDue(ctx, key, node, sm, since); !due {
-				return err
+			if requests(node, sm) && !w.Suspended {
+				return freeNode(ctx, child, node)
 			}
-			return freeNode(ctx, child, node)
+			return w.freeUnlessClaimed(ctx, key, child, node, known)
 		})
 	}
 	return parallel(frees...)
 }
 
-// isDue reports whether an unclaimed Node has to be deleted now. sm may be nil.
-func (w *sweeper) isDue(ctx context.Context, key childcluster.ClusterKey, node *corev1.Node, sm *v1alpha1.ScheduledMachine, since time.Time) (bool, error) {
-	if requests(node, sm) && !w.Suspended {
-		return true, nil
+// freeUnlessClaimed announces the deletion of a Node on it, and later deletes it if the annotation is
+// still there. Nothing else distinguishes a lost management cluster from a running one that has the
+// Node's Machine.
+func (w *sweeper) freeUnlessClaimed(ctx context.Context, key childcluster.ClusterKey, child *childcluster.Connection, node *corev1.Node, known *unclaimedNode) error {
+	announced, due := !known.announced.IsZero(), known.since.Add(strayInterval)
+	if announced {
+		due = known.announced.Add(restoreDelay - strayInterval)
 	}
-	if w.Now().Sub(since) < restoreDelay {
-		return false, nil
+	if w.Now().Before(due) || announced && node.Annotations[v1alpha1.UnclaimedAnnotation] == "" {
+		return nil
 	}
-	return w.isAbandoned(ctx, key, node)
+	if abandoned, err := w.isAbandoned(ctx, key, node); !abandoned {
+		return err
+	}
+	if announced {
+		return freeNode(ctx, child, node)
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:"true"}}}`, node.UID, v1alpha1.UnclaimedAnnotation)
+	err := child.Do(ctx, func(ctx context.Context) error {
+		return child.Client.Patch(ctx, node.DeepCopy(), client.RawPatch(types.MergePatchType, patch))
+	})
+	if err == nil {
+		known.announced = w.Now()
+	}
+	return ignoreGone(err)
 }
 
 // presumedOwner returns the ScheduledMachine that k0smotron's label or the name of a Node refers

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -33,6 +34,14 @@ func addressOf(sm *v1alpha1.ScheduledMachine) string {
 		return ""
 	}
 	return canonicalAddress(spec.Address, spec.Port)
+}
+
+// loginAddress returns the address at which the provider itself logs in, or "".
+func loginAddress(infrastructure *unstructured.Unstructured) string {
+	if host, port, ok := capi.SSHAddress(infrastructure); ok {
+		return canonicalAddress(host, port)
+	}
+	return ""
 }
 
 // canonicalAddress returns one text for all spellings of an address. Names are not resolved.
@@ -80,7 +89,8 @@ func (r *Reconciler) addressIsFree(ctx context.Context, s *scope, address string
 
 // usesHost reports whether another ScheduledMachine has a Machine on the host, or keeps the host for
 // its owner after a reclaim. In another namespace, a Machine that cannot log in counts only for
-// joinLimit: a tenant must not block a host by naming its address.
+// joinLimit, and one that was set up at another address or by a Job does not count: a tenant must
+// not block a host by naming its address.
 func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.ScheduledMachine, address string) (bool, error) {
 	sameTenant := other.Namespace == s.sm.Namespace
 	if sameTenant && other.Status.Reclaim.Holds() {
@@ -95,10 +105,13 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 	if err != nil || object == nil {
 		return false, withoutNames(ctx, err)
 	}
-	host, port, _ := capi.SSHAddress(object)
+	if host, port, _ := capi.SSHAddress(object); sameTenant {
+		return canonicalAddress(host, port) == address, nil
+	}
+	first, recorded := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	provisioned, _ := capi.InfrastructureReady(machine)
 	mayJoin := capi.FailureMessage(object) == "" && theirs.machineAge() < joinLimit
-	return canonicalAddress(host, port) == address && (sameTenant || provisioned || mayJoin), nil
+	return loginAddress(object) == address && (!recorded || first == address) && (provisioned || mayJoin), nil
 }
 
 // withoutNames logs an error about another tenant's object, and returns one that may be shown in the

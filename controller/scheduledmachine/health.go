@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -24,11 +27,24 @@ const (
 	agentTimeout = 10 * time.Minute
 	// healthCheckInterval is the interval at which a host without a Ready Node is probed.
 	healthCheckInterval = 5 * time.Minute
+	// setUpTimeout is how long the commands of a join may run before nodeTimeout begins. They may
+	// install drivers, or download k0s over a slow link.
+	setUpTimeout = time.Hour
+	// startDelay is how long a new leader replaces nothing. An agent that was armed while no
+	// controller ran loses its taint only with its next renewal.
+	startDelay = 90 * time.Second
+)
+
+// Parts of the message of the condition Replacement.
+const (
+	causePrefix = "The machine had no "
+	armedAgent  = "armed agent"
 )
 
 // checkHealth sets the condition AwaitingNode, and begins to replace the Machine when that has
 // lasted too long. The condition is the timer, so a restart of the controller does not reset it.
 func (r *Reconciler) checkHealth(ctx context.Context, s *scope) error {
+	r.started.CompareAndSwap(nil, new(s.now))
 	if s.lent() && errors.Is(s.childErr, childcluster.ErrConnecting) {
 		return nil
 	}
@@ -42,19 +58,23 @@ func (r *Reconciler) checkHealth(ctx context.Context, s *scope) error {
 	if reason == "" {
 		return nil
 	}
+	if reason == v1alpha1.ReasonAgentNotArmed && s.predatesAgentCheck() {
+		s.set(v1alpha1.ConditionAwaitingNode, yes(reason, "The machine has no armed agent, so it takes no new pods. It stays, because it joined before the upgrade"))
+		return nil
+	}
 	limit, missing, remedy := s.describeHealth(reason)
 	end := s.since(v1alpha1.ConditionAwaitingNode).Add(limit)
-	if !s.over(end) {
+	if !s.over(end) || !s.over(r.started.Load().Add(startDelay)) {
 		s.set(v1alpha1.ConditionAwaitingNode, yes(reason, fmt.Sprintf(
 			"The machine has no %s, so it takes no new pods, and is replaced at %s if that lasts", missing, clock(end))))
 		return nil
 	}
-	return r.beginReplacement(ctx, s, reason, fmt.Sprintf("The machine had no %s for %.0f minutes", missing, limit.Minutes()), remedy)
+	return r.beginReplacement(ctx, s, reason, fmt.Sprintf(causePrefix+"%s for %.0f minutes", missing, limit.Minutes()), remedy)
 }
 
 func (s *scope) describeHealth(reason string) (limit time.Duration, missing, remedy string) {
 	if reason == v1alpha1.ReasonAgentNotArmed {
-		return agentTimeout, "armed agent", s.condition(v1alpha1.ConditionAgentReady).message
+		return agentTimeout, armedAgent, s.condition(v1alpha1.ConditionAgentReady).message
 	}
 	return nodeTimeout, "Ready Node", "Read `journalctl -u k0sworker` on the host, and the provider's log. Last state: " + s.machineReady().message
 }
@@ -72,7 +92,7 @@ func (r *Reconciler) diagnose(ctx context.Context, s *scope) (string, error) {
 	if expected, err := r.expectsNode(ctx, s); err != nil || !expected {
 		return "", err
 	}
-	if s.unarmed() && s.condition(v1alpha1.ConditionAwaitingNode).reason == v1alpha1.ReasonAgentNotArmed {
+	if s.unarmed() && !s.predatesAgentCheck() && s.condition(v1alpha1.ConditionAwaitingNode).reason == v1alpha1.ReasonAgentNotArmed {
 		return v1alpha1.ReasonAgentNotArmed, nil // a Node that flaps must not restart this timer
 	}
 	return v1alpha1.ReasonNodeNotReady, nil
@@ -100,12 +120,30 @@ func (s *scope) unarmed() bool {
 		(agentconfig.Tainted(s.node) || s.condition(v1alpha1.ConditionAgentReady).reason == v1alpha1.ReasonNotTainted)
 }
 
+// predatesAgentCheck reports whether an earlier version created the Machine, and no agent has
+// reported on its Node. The shell tool may protect the owner, so the pods that run are kept.
+func (s *scope) predatesAgentCheck() bool {
+	_, recent := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
+	check, _ := s.sm.AgentCheck()
+	return !recent && check == v1alpha1.AgentCheckAuto && s.node.Annotations[reclaim.AnnotationAgentState] == ""
+}
+
+// worksUnmapped reports whether the Node with the Machine's name works, although Cluster API has not
+// mapped it. Any other Node can cause that by registering with the same providerID.
+func (s *scope) worksUnmapped(ctx context.Context) bool {
+	node := &corev1.Node{}
+	provisioned, _ := capi.InfrastructureReady(s.machine)
+	return provisioned && s.joining() && !capi.KeepsHostname(s.sm, s.machine) &&
+		s.child.Reader.Get(ctx, client.ObjectKey{Name: s.sm.Name}, node) == nil && nodeReady(node) && !agentconfig.Tainted(node) &&
+		(len(s.sm.Spec.KillIfCommands) == 0 || s.condition(v1alpha1.ConditionAgentReady).status == metav1.ConditionTrue)
+}
+
 // expectsNode reports whether the host is up, so that its Node should become Ready.
 func (r *Reconciler) expectsNode(ctx context.Context, s *scope) (bool, error) {
 	switch {
 	case s.node != nil && !drain.IsSilent(s.node):
 		return true, nil
-	case s.away != "":
+	case s.away != "" || s.worksUnmapped(ctx):
 		return false, nil
 	case capi.AsksHost(s.sm) && s.joining() && s.machineAge() < healthCheckInterval:
 		return true, nil // it answered when the Machine was created
@@ -120,7 +158,8 @@ func (r *Reconciler) hostIsSetUp(ctx context.Context, s *scope) (bool, error) {
 		return err == nil, err // no Node can follow without the infrastructure object
 	}
 	_, _, overSSH := capi.SSHAddress(object)
-	if provisioned, _ := capi.InfrastructureReady(s.machine); !provisioned && !overSSH {
+	busy := capi.FailureMessage(object) == "" && s.machineAge() < setUpTimeout
+	if provisioned, _ := capi.InfrastructureReady(s.machine); !provisioned && (!overSSH || busy) {
 		return false, nil // a pool may be empty, and other providers may take an hour
 	}
 	if !overSSH || r.Hosts.Probe == nil {

@@ -61,13 +61,17 @@ func (s *scope) unlessHostNotClean(ready verdict) verdict {
 }
 
 // markNode sets LentToAnnotation, by which the Node is recognized if its ScheduledMachine is missing
-// from a restored backup. An error blocks nothing else.
+// from a restored backup, and removes UnclaimedAnnotation. An error blocks nothing else.
 func (r *Reconciler) markNode(ctx context.Context, s *scope) error {
 	cluster := s.sm.Namespace + "/" + s.sm.Spec.ClusterName
-	if s.node == nil || s.paused() || !s.wanted() || s.node.Annotations[v1alpha1.LentToAnnotation] == cluster {
+	if s.node == nil {
 		return nil
 	}
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, s.node.UID, v1alpha1.LentToAnnotation, cluster)
+	unmarked := !s.paused() && s.wanted() && s.node.Annotations[v1alpha1.LentToAnnotation] != cluster
+	if !unmarked && s.node.Annotations[v1alpha1.UnclaimedAnnotation] == "" {
+		return nil
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q,%q:null}}}`, s.node.UID, v1alpha1.LentToAnnotation, cluster, v1alpha1.UnclaimedAnnotation)
 	err := s.child.Do(ctx, func(ctx context.Context) error {
 		return s.child.Client.Patch(ctx, s.node.DeepCopy(), client.RawPatch(types.MergePatchType, patch))
 	})

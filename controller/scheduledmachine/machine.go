@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -121,7 +122,9 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) error {
 	if err != nil {
 		return &Fault{Reason: v1alpha1.ReasonInvalidSpec, Message: err.Error()}
 	}
-	for _, object := range []*unstructured.Unstructured{bootstrap, infrastructure, capi.Machine(s.sm, r.Version)} {
+	machine := capi.Machine(s.sm, r.Version)
+	machine.SetAnnotations(labels.Merge(machine.GetAnnotations(), labels.Set{v1alpha1.AddressAnnotation: loginAddress(infrastructure)}))
+	for _, object := range []*unstructured.Unstructured{bootstrap, infrastructure, machine} {
 		ready, err := r.ensure(ctx, s, object)
 		if err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -76,6 +77,8 @@ type Reconciler struct {
 
 	// creating has the addresses of the hosts for which a reconcile is about to create a Machine.
 	creating sync.Map
+	// started is the time of the first health check of this process.
+	started atomic.Pointer[time.Time]
 }
 
 // Controller describes the controller.
@@ -235,6 +238,7 @@ func nodeMatters(old, node *corev1.Node) bool {
 	}
 	return old.UID != node.UID || nodeReady(old) != nodeReady(node) || old.Spec.ProviderID != node.Spec.ProviderID ||
 		drain.IsSilent(old) != drain.IsSilent(node) || !equality.Semantic.DeepEqual(old.Spec.Taints, node.Spec.Taints) ||
+		old.Annotations[v1alpha1.UnclaimedAnnotation] != node.Annotations[v1alpha1.UnclaimedAnnotation] ||
 		len(old.Status.VolumesInUse) > 0 && len(node.Status.VolumesInUse) == 0 // awaitVolumes waits for that
 }
 

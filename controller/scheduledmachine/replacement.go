@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -11,6 +12,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/events"
 )
 
@@ -66,7 +68,16 @@ func (s *scope) replacing() bool {
 // hurries reports whether the shutdown has no grace period and a short drain: in a replacement, and
 // if the agent is lost during an ordinary shutdown, which may take days.
 func (s *scope) hurries() bool {
-	return s.replacing() || s.unarmed() && s.over(s.since(v1alpha1.ConditionAgentReady).Add(agentTimeout))
+	return s.replacing() || s.unarmed() && !s.predatesAgentCheck() &&
+		s.over(s.since(v1alpha1.ConditionAgentReady).Add(agentTimeout)) && s.over(agentconfig.TaintedAt(s.node).Add(agentTimeout))
+}
+
+// corrected reports whether a user has changed the spec since a replacement, or has opted out of the
+// agent that was missing. An annotation does not change the generation.
+func (s *scope) corrected(replacement *metav1.Condition) bool {
+	check, _ := s.sm.AgentCheck()
+	return replacement.ObservedGeneration != s.sm.Generation ||
+		check == v1alpha1.AgentCheckOff && strings.HasPrefix(replacement.Message, causePrefix+armedAgent)
 }
 
 // backingOff reports whether the next Machine has to wait.
@@ -81,7 +92,7 @@ func advanceReplacement(_ context.Context, s *scope) error {
 	c := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionReplacement)
 	switch {
 	case c == nil || s.replacing():
-	case s.machine == nil && c.ObservedGeneration != s.sm.Generation,
+	case s.machine == nil && s.corrected(c),
 		s.sm.Status.Reclaim.Holds(), // Node and agent have worked
 		s.works() && (!s.due() || s.over(s.machine.GetCreationTimestamp().Add(recoveryDelay))):
 		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionReplacement)

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
@@ -16,6 +17,7 @@ import (
 func TestAgentTaint_KeepsTaintsOfOtherManagers(t *testing.T) {
 	l, _ := newEnvironment(t)
 	sm := testenv.ScheduledMachine("unarmed", "127.0.9.1", "java")
+	sm.Annotations = map[string]string{v1alpha1.AgentCheckAnnotation: v1alpha1.AgentCheckCurrentList}
 	active(t, l, sm)
 	awaitTaint := func(want bool) {
 		t.Helper()

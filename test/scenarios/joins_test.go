@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -38,12 +40,16 @@ func TestAddress_StaysWithItsOwnerAfterAReclaim(t *testing.T) {
 	})
 }
 
+func addCluster(t *testing.T, w *sim.World, namespace string) {
+	cluster := capi.EmptyCluster(capi.V1Beta2)
+	cluster.SetNamespace(namespace)
+	cluster.SetName(sim.ClusterName)
+	require.NoError(t, w.Management.Create(t.Context(), cluster))
+}
+
 func TestAddress_KeepsTenantsApart(t *testing.T) {
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		cluster := capi.EmptyCluster(capi.V1Beta2)
-		cluster.SetNamespace("team-b")
-		cluster.SetName(sim.ClusterName)
-		require.NoError(t, w.Management.Create(t.Context(), cluster))
+		addCluster(t, w, "team-b")
 		w.Host("ws-1")
 		other := sim.NewScheduledMachine("secret", sim.Address("ws-1"))
 		other.Namespace = "team-b"
@@ -56,6 +62,30 @@ func TestAddress_KeepsTenantsApart(t *testing.T) {
 		require.NotRegexp(t, "team-b|secret", h.SM().Status.Message)
 		h.AwaitLent(5 * time.Minute) // the other Machine never gets onto the host
 	})
+}
+
+func TestAddress_IsNotBlockedByATenantThatWasNeverOnTheHost(t *testing.T) {
+	for name, spec := range map[string]string{
+		"a Job that does nothing": `{"address":"ws-1","provisionJob":{"sshCommand":"true"}}`,
+		"changed after the join":  `{"address":"own"}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDesk(t, func(t *testing.T, d desk) {
+				other := sim.NewScheduledMachine(d.other("own").Name)
+				other.Namespace, other.Spec.InfrastructureSpec.Spec.Raw = "team-b", []byte(spec)
+				addCluster(t, d.w, other.Namespace)
+				require.NoError(t, d.w.Management.Create(t.Context(), other))
+				d.w.Pass(time.Minute)
+				remote, err := capi.InfrastructureOf(other, nil)
+				require.NoError(t, err)
+				provisioned := client.RawPatch(types.MergePatchType, []byte(`{"status":{"initialization":{"infrastructureProvisioned":true}}}`))
+				require.NoError(t, d.w.Management.Status().Patch(t.Context(), capi.Machine(other, capi.V1Beta2), provisioned))
+				d.patch(d.w.Management, remote, `{"spec":{"address":"ws-1"}}`)
+				d.patch(d.w.Management, other, `{"spec":{"infrastructureSpec":{"spec":{"address":"ws-1"}}}}`)
+				d.add("").AwaitLent(10 * time.Minute)
+			})
+		})
+	}
 }
 
 var rushSize = flag.Int("rush", 40, "number of machines in TestRush")

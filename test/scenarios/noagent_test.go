@@ -67,14 +67,15 @@ func TestNoAgent_NoPodsWhileTheControllerIsDown(t *testing.T) {
 
 func TestNoAgent_OptOutsKeepTheMachine(t *testing.T) {
 	for name, optOut := range map[string]func(*sim.Host){
-		"shell tool": func(h *sim.Host) { h.Edit(withAgentCheck(` "Off" `)) },
-		"empty list": func(h *sim.Host) { h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = nil }) },
-		"label":      func(h *sim.Host) { h.EditNode(func(n *corev1.Node) { n.Labels[reclaim.LabelAgent] = "never" }) },
-		"own list":   func(h *sim.Host) { h.Edit(withAgentCheck("own-list")) },
+		"shell tool":    func(h *sim.Host) { h.Edit(withAgentCheck(` "Off" `)) },
+		"empty list":    func(h *sim.Host) { h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = nil }) },
+		"label":         func(h *sim.Host) { h.EditNode(func(n *corev1.Node) { n.Labels[reclaim.LabelAgent] = "never" }) },
+		"own list":      func(h *sim.Host) { h.Edit(withAgentCheck("own-list")) },
+		"no annotation": func(h *sim.Host) { h.Edit(withAgentCheck("")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-				h := w.Add("ws-1")
+				h := w.Add("ws-1", withAgentCheck("current-list"))
 				h.Break(sim.NoAgentImage)
 				w.Pass(time.Minute)
 				h.EditNode(func(n *corev1.Node) { // an agent of an earlier version, which does not renew
@@ -88,6 +89,41 @@ func TestNoAgent_OptOutsKeepTheMachine(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestNoAgent_OwnListCountsUnlikeAnOutdatedOne(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d desk) {
+		d.Break(sim.AgentDead)
+		d.annotateNode(reclaim.AnnotationAgentState, `{"state":"armed","configHash":"another","renewedAt":"1"}`)
+		d.await("the Node is tainted", func() bool { return !d.Schedulable() })
+		d.annotateNode(reclaim.AnnotationAgentState, `{"state":"armed","configHash":"another","renewedAt":"2","ownList":true}`)
+		d.await("the Node takes pods", d.Schedulable)
+		d.awaitCondition("AgentReady=True/Armed", "own list")
+	})
+}
+
+func TestNoAgent_UpgradeKeepsTheMachineOfTheShellTool(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.Break(sim.NoAgentImage)
+		d.w.Lent(d.Name, withAgentCheck("off"))
+		d.annotate(d.Machine(), v1alpha1.AddressAnnotation, "null") // as a released controller has left them
+		d.annotate(d.SM(), v1alpha1.AgentCheckAnnotation, "null")
+		d.w.Always("the pods run", time.Hour, func() bool { return d.Containers() == d.Capacity })
+		require.False(t, d.Schedulable())
+		require.True(t, metrics.MachineOf(&d.SM().Status).Unarmed)
+		require.Contains(t, d.SM().Status.Message, "annotate --overwrite sm ws-1 5spot.finos.org/agent-check=off")
+		d.reclaim()
+	})
+}
+
+func TestNoAgent_OptOutEndsTheBackoff(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d desk) {
+		d.Break(sim.NoAgentImage)
+		d.add("").w.Pass(11 * time.Minute)
+		d.awaitCondition("Replacement=True/BackingOff", "agent-check")
+		d.Edit(withAgentCheck("off"))
+		d.AwaitLent(time.Minute)
+	})
 }
 
 func TestNoAgent_DeadAgentLosesItsMachine(t *testing.T) {

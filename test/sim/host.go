@@ -52,6 +52,8 @@ type Host struct {
 	// Renews has an armed agent renew its state, which a released agent does not. The default is true
 	// unless the World has an Observer.
 	Renews bool
+	// SetUpTime is how long the commands of a join take. The default is five seconds.
+	SetUpTime time.Duration
 
 	w       *World
 	address string
@@ -86,7 +88,7 @@ func (w *World) Host(name string) *Host {
 		return h
 	}
 	h := &Host{
-		Name: name, Hostname: name + "-host", Capacity: 3, Renews: w.options.Observer == nil,
+		Name: name, Hostname: name + "-host", Capacity: 3, SetUpTime: 5 * time.Second, Renews: w.options.Observer == nil,
 		w: w, address: name, nodeName: name, node: w.Node(name), power: on, booted: time.Now().Add(-24 * time.Hour),
 		defects: map[Defect]bool{}, programs: map[string]bool{}, containers: map[types.UID]bool{},
 	}

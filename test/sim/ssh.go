@@ -75,7 +75,7 @@ func (k *k0smotron) join(h *Host, machine *unstructured.Unstructured) {
 		h.Note("k0smotron: the join fails: %s", failure)
 		k.done(name, failure)
 	}
-	install := func() { k.command(h, 5*time.Second, func() { k.install(h, machine, config) }, failed) }
+	install := func() { k.command(h, h.SetUpTime, func() { k.install(h, machine, config) }, failed) }
 	k.command(h, time.Second, func() {
 		switch status := h.refusal(config); {
 		case config == nil:
