@@ -11,7 +11,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -70,14 +69,14 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-db"}}
 		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, node, mergePatch(`{"status":{"volumesInUse":["kubernetes.io/csi/example.test^disk"]}}`)))
 
+		// The finalizer keeps the Node if this test is slower than the controller's limit of 15 s.
+		require.NoError(t, l.ChildAdmin.Patch(ctx, node, mergePatch(`{"metadata":{"finalizers":["example.test/unmount"]}}`)))
 		began := time.Now()
 		require.NoError(t, annotate(t, l, "ws-db", "ws-db", request...))
 		require.Eventually(t, func() bool { return len(podsOf(t, l, "ws-db")) == 0 }, waitTimeout, poll)
-		err := l.ChildAdmin.Status().Patch(ctx, node, mergePatch(`{"status":{"volumesInUse":null}}`))
-		if apierrors.IsNotFound(err) && time.Since(began) > 15*time.Second {
-			t.Skip("the test was slower than the controller's limit for volumes")
-		}
-		require.NoError(t, err, "the kubelet needs its Node to report the unmount")
+		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, node, mergePatch(`{"status":{"volumesInUse":null}}`)))
+		require.True(t, node.DeletionTimestamp == nil || time.Since(began) > 15*time.Second, "the kubelet needs its Node to report the unmount")
+		require.NoError(t, l.ChildAdmin.Patch(ctx, node, mergePatch(`{"metadata":{"finalizers":null}}`)))
 		bindNextPod(t, l, "db-", "server")
 		attachOnlyTo(t, l, "server") // a blocked volume would need six minutes
 		t.Logf("attached elsewhere %s after the request", time.Since(began))
