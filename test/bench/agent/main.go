@@ -49,6 +49,10 @@ func command(ctx context.Context) error {
 		return keepNode(ctx, flag.Arg(0), flag.Arg(1))
 	}
 	ctrl.SetLogger(logr.Discard())
+	return measure(ctx, *only, *out, *accepted, *scale)
+}
+
+func measure(ctx context.Context, only, out, accepted string, scale float64) error {
 	dir, err := os.MkdirTemp("", "bench-agent-")
 	if err != nil {
 		return err
@@ -59,14 +63,14 @@ func command(ctx context.Context) error {
 		return err
 	}
 	all := []report.Measurement{b.execToSeen, inCluster(execToAnnotated), b.lostByLifetime, b.cpuPerExec, sweepCost, inCluster(idleCost)}
-	if *only != "" {
-		n := slices.Index([]string{"seen", "annotated", "lost", "exec", "sweep", "rest", "stress"}, *only)
+	if only != "" {
+		n := slices.Index([]string{"seen", "annotated", "lost", "exec", "sweep", "rest", "stress"}, only)
 		if n < 0 {
-			return fmt.Errorf("-only %s: see -help", *only)
+			return fmt.Errorf("-only %s: see -help", only)
 		}
-		all, *out = append(all, inCluster(b.stress))[n:n+1], os.DevNull
+		all, out = append(all, inCluster(b.stress))[n:n+1], os.DevNull
 	}
 	return report.Report{
-		Title: "What the agent costs, and how quick it is", Target: "bench-agent", Measurements: all, Partial: *only != "",
-	}.Write(ctx, *out, *accepted, *scale)
+		Title: "What the agent costs, and how quick it is", Target: "bench-agent", Measurements: all, Partial: only != "",
+	}.Write(ctx, out, accepted, scale)
 }
