@@ -57,6 +57,9 @@ func TestMigration_OfMachineOfRustVersion(t *testing.T) {
 	}
 	require.NoError(t, stubk0smotron.CreateCluster(ctx, l.Admin, client.ObjectKey{Namespace: sm.Namespace, Name: "old"}, l.Child.Kubeconfig))
 	awaitPhase(t, l, sm, v1alpha1.PhaseActive)
+	require.Eventually(t, func() bool { // the migration is retried after conflicts with Cluster API
+		return machineOf(t, l, sm.Name).GetAnnotations()[v1alpha1.OwnerUIDAnnotation] != ""
+	}, waitTimeout, poll)
 	got := machineOf(t, l, sm.Name)
 	require.Equal(t, machine.GetUID(), got.GetUID())
 	require.Contains(t, got.GetAnnotations(), capi.ExcludeDrainAnnotation)

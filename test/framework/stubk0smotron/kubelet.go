@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
@@ -70,13 +71,25 @@ func (k *kubelet) sync(ctx context.Context, pod *corev1.Pod) {
 	if grace := pod.DeletionGracePeriodSeconds; grace == nil || *grace == 0 {
 		return
 	}
-	options := metav1.DeleteOptions{GracePeriodSeconds: new(int64), Preconditions: metav1.NewUIDPreconditions(string(pod.UID))}
 	go func() {
 		for pause(ctx, k.podKillTime) == nil {
-			err := k.client.CoreV1().Pods(pod.Namespace).Delete(ctx, pod.Name, options)
+			err := k.remove(ctx, pod)
 			if err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
 				return
 			}
 		}
 	}()
+}
+
+// remove deletes a pod. One with finalizers stays, so it gets its final phase first: a Job waits for
+// that before it creates a replacement.
+func (k *kubelet) remove(ctx context.Context, pod *corev1.Pod) error {
+	pods := k.client.CoreV1().Pods(pod.Namespace)
+	if len(pod.Finalizers) > 0 {
+		if _, err := pods.Patch(ctx, pod.Name, types.MergePatchType, []byte(`{"status":{"phase":"Failed"}}`), metav1.PatchOptions{}, "status"); err != nil {
+			return err
+		}
+	}
+	options := metav1.DeleteOptions{GracePeriodSeconds: new(int64), Preconditions: metav1.NewUIDPreconditions(string(pod.UID))}
+	return pods.Delete(ctx, pod.Name, options)
 }
