@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
 // heartbeatInterval is the interval at which a kubelet renews its lease.
@@ -95,10 +97,24 @@ func (k kubelets) heartbeat(ctx context.Context, machines []lent) error {
 		if err == nil && (round+tick)%k.nth == 0 {
 			err = k.report(ctx, l)
 		}
+		if err == nil && (round+tick)%int(reclaim.RenewInterval/heartbeatInterval) == 0 {
+			err = k.fleet.reportAgent(ctx, l, time.Now().UTC().Format(time.RFC3339))
+		}
 		if err != nil && ctx.Err() == nil {
 			return err
 		}
 	}
+}
+
+// reportAgent writes the state of an armed agent. Without renewedAt it never expires.
+func (f *fleet) reportAgent(ctx context.Context, l lent, renewedAt string) error {
+	config := reclaim.ConfigFor([]string{"java"})
+	state, err := json.Marshal(reclaim.AgentState{State: reclaim.StateArmed, ConfigHash: config.Hash(), RenewedAt: renewedAt})
+	if err != nil {
+		return err
+	}
+	return f.ChildAdmin.Patch(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: l.name}},
+		merge(fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, reclaim.AnnotationAgentState, state)))
 }
 
 func (k kubelets) renew(ctx context.Context, l lent) error {

@@ -36,9 +36,12 @@ func (f *fleet) lend(ctx context.Context, machines []lent) error {
 }
 
 func (f *fleet) create(ctx context.Context, l lent) error {
-	sm := testenv.ScheduledMachine(l.name, "192.0.2.1", "java")
+	sm := testenv.ScheduledMachine(l.name, l.name+".invalid", "java")
 	sm.Namespace, sm.Spec.ClusterName = l.cluster, childName
 	if err := f.ChildAdmin.Create(ctx, readyNode(l)); err != nil {
+		return err
+	}
+	if err := f.reportAgent(ctx, l, ""); err != nil {
 		return err
 	}
 	return f.Admin.Create(ctx, sm)

@@ -25,7 +25,7 @@ func (f *fleet) atRest(ctx context.Context, scale float64) (report.Section, erro
 	s := report.Section{
 		Title: "At rest",
 		How: fmt.Sprintf("%d ScheduledMachines with their Machines and Nodes in %d child clusters, all in schedule. "+
-			"The child clusters are one real control plane behind %d proxies that each list their own Nodes. Every kubelet renews its lease every 10 s.",
+			"The child clusters are one real control plane behind %d proxies that each list their own Nodes. Every kubelet renews its lease every 10 s, every agent its state every 50 s.",
 			len(f.machines), clusters, clusters),
 		Columns: []string{"of one processor", "RSS", "watched for"},
 	}
@@ -46,7 +46,9 @@ func (f *fleet) atRest(ctx context.Context, scale float64) (report.Section, erro
 		}
 		s.Rows = append(s.Rows, row)
 	}
-	return s, nil
+	// The following measurements run without heartbeats.
+	err := each(ctx, f.machines, func(ctx context.Context, l lent) error { return f.reportAgent(ctx, l, "") })
+	return s, errors.Join(err, report.Wait(ctx, heartbeatInterval))
 }
 
 func (f *fleet) restRow(ctx context.Context, k kubelets, watched time.Duration) (_ report.Row, missed bool, err error) {
