@@ -72,12 +72,14 @@ func (o *lendOptions) check(names []string) error {
 	switch {
 	case !slices.Contains([]string{"none", "client", "server"}, o.dryRun):
 		return fmt.Errorf("--dry-run=%s: choose none, client or server", o.dryRun)
+	case len(names) > 1:
+		return fmt.Errorf("%q is a second name; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from", names[1])
 	case o.from != "" && (len(names) > 0 || *o.host[inventory.Address] != ""):
 		return errors.New("--from cannot be combined with a name or --address; add the host to the inventory")
 	case o.from == "" && len(names) != 1:
 		return errors.New("give one name with --address, or an inventory with --from")
 	case o.from == "" && *o.host[inventory.Address] == "" && !o.onlyOpens():
-		return errors.New("give --address for a new machine, or only --for for an existing one")
+		return errors.New("give --from for an inventory, --address for a new machine, or only --for for an existing one")
 	}
 	return nil
 }

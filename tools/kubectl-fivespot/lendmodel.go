@@ -66,11 +66,17 @@ func (p *plugin) existing(ctx context.Context, name, remedy string) (lend.Model,
 	if err != nil {
 		return lend.Model{}, err
 	}
-	model, err := lend.Get(ctx, m, client.ObjectKey{Namespace: m.namespace, Name: strings.ToLower(inventory.Clean(name))})
+	model, err := lend.Get(ctx, m, client.ObjectKey{Namespace: m.namespace, Name: machineName(name)})
 	if apierrors.IsNotFound(err) {
 		return model, fmt.Errorf("there is no ScheduledMachine %s in %s; %s", name, m.place(), remedy)
 	}
 	return model, m.explain(err)
+}
+
+// machineName returns the name of the ScheduledMachine for one that is typed as in an inventory
+// (WS-1) or for kubectl (sm/ws-1).
+func machineName(typed string) string {
+	return strings.TrimPrefix(strings.ToLower(inventory.Clean(typed)), "sm/")
 }
 
 // localZone returns the IANA name of the user's time zone, or UTC where it is unknown, as on Windows.

@@ -129,7 +129,7 @@ func (p *plugin) machines(role string) (machines, error) {
 
 func (m machines) get(ctx context.Context, namespace, name string) (*v1alpha1.ScheduledMachine, error) {
 	sm := &v1alpha1.ScheduledMachine{}
-	err := m.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, sm)
+	err := m.Get(ctx, client.ObjectKey{Namespace: namespace, Name: machineName(name)}, sm)
 	if apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("there is no ScheduledMachine %s in namespace %s", name, namespace)
 	}

@@ -99,6 +99,8 @@ func decode[T any](t *testing.T, api client.Client, args ...string) T {
 func TestCommands_RejectInvalidArguments(t *testing.T) {
 	api := newAPI(machine("ws-1"), machine("ws-2", reclaimed(noon, "process-match: java")))
 	for command, want := range map[string][]string{
+		`"steam" is a second name; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from`: {"lend", "ws-1", "--programs", "idea,", "steam"},
+
 		"there is no ScheduledMachine ws-9 in namespace team-a":                                                 {"timeline", "ws-9"},
 		"ScheduledMachine ws-1 in namespace team-a has no timeline, because it was never removed without drain": {"timeline", "ws-1"},
 		"no ScheduledMachine in namespace team-a matches the selector floor=2":                                  {"return", "-l=floor=2"},

@@ -27,7 +27,7 @@ func TestTimeline_ShowsStepsSinceTheRequest(t *testing.T) {
 	require.Equal(t, "Machine gone", found.Steps[2].Name)
 	require.EqualValues(t, 4000, found.Steps[2].Milliseconds)
 
-	out, err = run(t, api, "timeline", "ws-2")
+	out, err = run(t, api, "timeline", "sm/WS-2 ")
 	require.NoError(t, err)
 	require.Contains(t, out, "The Machine is still being deleted.")
 }
