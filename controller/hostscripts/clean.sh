@@ -19,7 +19,10 @@ system() (
   name=$1 IFS=:
   shift
   for directory in $PATH; do
-    [ ! -x "$root$directory/$name" ] || { limit 100 "$root$directory/$name" "$@"; return; }
+    [ ! -x "$root$directory/$name" ] || {
+      limit 100 "$root$directory/$name" "$@"
+      return
+    }
   done
   return 127
 )
@@ -183,9 +186,16 @@ clean_up() (
   [ ! -x "$agent" ] || limit 20 "$agent" uninstall
   [ -z "$lent_as" ] || remove_token
   if $installed; then
-    [ -z "$lent_as" ] || { remove_pod_files; restore_firewall; }
+    [ -z "$lent_as" ] || {
+      remove_pod_files
+      restore_firewall
+    }
     reset_k0s || return 1
     [ -z "$lent_as" ] || restore_network
   fi
-  [ -z "$lent_as" ] || { remove_units; restore_files; remove_guard; }
+  [ -z "$lent_as" ] || {
+    remove_units
+    restore_files
+    remove_guard
+  }
 ) </dev/null

@@ -130,9 +130,16 @@ watch() {
 before_k0s() {
   node=unknown
   [ ! -s "$record/node" ] || observe
-  case $node in missing | replaced) touch "$record/leaving"; return 1 ;; esac
+  case $node in missing | replaced)
+    touch "$record/leaving"
+    return 1
+    ;;
+  esac
   # The files of the join are no longer needed, and the units must survive a power cut.
-  [ -s "$record/node" ] || { rm -rf "$root/run/5spot-join"; limit 10 sync "$units/k0sworker.service"; }
+  [ -s "$record/node" ] || {
+    rm -rf "$root/run/5spot-join"
+    limit 10 sync "$units/k0sworker.service"
+  }
   prepare_slice || true
 }
 

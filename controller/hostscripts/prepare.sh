@@ -74,6 +74,12 @@ prepare_host() {
   [ -z "$missing" ] || refuse "$UNCHECKED" "an earlier clean-up has just removed ${missing}and the next attempt uploads it again"
   reserved_memory >"$here/reserved-memory" ||
     refuse "$UNCHECKED" "spec.memoryReserve $(values reserve) leaves pods less than 256Mi of its memory; set a lower value"
-  write_record || { rm -rf "$record"; refuse "$UNCHECKED" "$record cannot be written"; }
-  install_units || { clean_up; refuse "$UNCHECKED" "its units cannot be installed in $units"; }
+  write_record || {
+    rm -rf "$record"
+    refuse "$UNCHECKED" "$record cannot be written"
+  }
+  install_units || {
+    clean_up
+    refuse "$UNCHECKED" "its units cannot be installed in $units"
+  }
 }
