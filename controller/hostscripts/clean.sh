@@ -105,13 +105,15 @@ kill_cgroup() {
   done 2>/dev/null
 }
 
-# kill_shims kills the container shims of k0s. Other runtimes on the host use another socket.
+# kill_shims kills the container shims of k0s. Other runtimes on the host use another socket, and
+# the shims of a k0s in a container of the owner have a second PID there.
 kill_shims() {
   ! owner_has_k0s_controller || return 0
   for process in "$root"/proc/[0-9]*; do
     comm=
     IFS= read -r comm <"$process/comm"
     [ "$comm" = containerd-shim ] || continue
+    ! grep -q "^NSpid:.*[0-9][[:blank:]][0-9]" "$process/status" || continue
     case $(tr "\000" " " <"$process/cmdline") in *" /run/k0s/"*) kill -9 "${process##*/}" ;; esac
   done 2>/dev/null
 }
@@ -129,6 +131,8 @@ in_sandboxes() { tr "\000" "\n" <"$sandboxes" | grep -aoE "$1" | sort -u; } 2>/d
 # lists them. If k0s reset finds a sandbox, it removes every network namespace of the host.
 forget_sandboxes() {
   for namespace in $(in_sandboxes "/run/netns/cni-[0-9a-z-]{1,36}"); do
+    # The database also has text that the authors of pods have chosen.
+    ! grep -qsxF "$namespace" "$record/paths" || continue
     [ ! -e "$root$namespace" ] || system umount -l "$root$namespace"
     rm -f "$root$namespace"
   done

@@ -73,7 +73,7 @@ record_files() {
   {
     printf '%s\n' $NODE_PATHS $SHARED_DIRECTORIES
     recorded created
-    for path in "$root"/opt/cni/bin/* "$root"/var/lib/cni/networks/*; do printf '%s\n' "${path#"$root"}"; done
+    for path in "$root"/opt/cni/bin/* "$root"/var/lib/cni/networks/* "$root"/run/netns/*; do printf '%s\n' "${path#"$root"}"; done
   } | while IFS= read -r path; do
     [ ! -e "$root$path" ] || printf '%s\n' "$path"
   done >"$record/paths" || return 1
@@ -100,16 +100,18 @@ remove_pod_files() {
   for pod in "$kubelet_dir"/pods/*; do
     [ ! -d "$pod" ] || remove_tree "$root"/var/log/pods/*_"${pod##*/}"
   done
-  remove_cni_programs
+  owner_has_kubernetes || remove_cni_programs
   [ ! -s "$record/containers" ] || remove_container_files
   remove_cni_network
 }
 
 remove_container_files() {
+  for address in "$root"/var/lib/cni/networks/*/*; do
+    [ -f "$address" ] && grep -qFf "$record/containers" "$address" && rm -f "$address"
+  done
   {
     printf '%s\n' "$root"/var/log/containers/* "$root"/var/lib/cni/results/* "$root"/run/containerd/runc/k8s.io/* |
       grep -Ff "$record/containers"
-    grep -lsFf "$record/containers" "$root"/var/lib/cni/networks/*/*
     cat "$root"/run/k0s/containerd/*.task/*/*/address "$root"/run/k0s/containerd/*.task/*/*/bootstrap.json 2>/dev/null |
       grep -oE '/run/containerd/s/[0-9a-f]{64}' | sed "s|^|$root|"
   } | while IFS= read -r path; do remove_tree "$path"; done
@@ -125,14 +127,17 @@ remove_cni_network() {
   done
 }
 
-# remove_cni_programs removes the new plugins that a pod has copied from its image.
+# remove_cni_programs removes the new plugins that a pod has copied from its image. Any pod can
+# give the name of a plugin to a pipe, or to a link to a file of the host.
 remove_cni_programs() {
   set --
   for plugin in "$root"/opt/cni/bin/*; do
     [ -f "$plugin" ] && is_new paths "${plugin#"$root"}" && set -- "$@" -o -name "${plugin##*/}"
   done
   [ $# -gt 0 ] && shift || return 0
-  limit 30 find "$data_dir/containerd" -maxdepth 9 \( "$@" \) 2>/dev/null | while IFS= read -r original; do
+  images=$(readlink -f "$data_dir/containerd") || return 0
+  limit 30 find "$images" -maxdepth 9 \( "$@" \) 2>/dev/null | while IFS= read -r original; do
+    case $(readlink -f -- "$original") in "$images"/*) [ -f "$original" ] ;; *) false ;; esac || continue
     ! cmp -s "$original" "$root/opt/cni/bin/${original##*/}" || rm -f "$root/opt/cni/bin/${original##*/}"
   done
 }

@@ -37,7 +37,7 @@ get() {
 
 # node_name prints the name of the Node. The owner can rename the host while it is lent.
 node_name() {
-  { printf '%s\n' "$words" | sed -n 's/.*--hostname-override=\([^\\ "]*\).*/\1/p' | grep . || recorded hostname; } | tr '[:upper:]' '[:lower:]'
+  { printf '%s\n' "$words" | sed -n 's/.*--hostname-override=\([^\\ "]*\).*/\1/p' | grep . || recorded hostname | tail -n 1; } | tr '[:upper:]' '[:lower:]'
 }
 
 # observe sets node to uninstalled, unknown, rejected, missing, present or replaced. It stores
@@ -135,10 +135,12 @@ before_k0s() {
     return 1
     ;;
   esac
-  # The files of the join are no longer needed, and the units must survive a power cut.
-  [ -s "$record/node" ] || {
+  # At the first start, commands of the user may have renamed the host, the files of the join are no
+  # longer needed, and the units must survive a power cut. Later files belong to the next attempt.
+  [ ! -e "$root/run/5spot-join/cgroup-flags" ] || {
+    printf 'hostname %s\n' "$(uname -n)" >>"$record/data"
     rm -rf "$root/run/5spot-join"
-    limit 10 sync "$units/k0sworker.service"
+    limit 10 sync "$units/k0sworker.service" "$record/data"
   }
   prepare_slice || true
 }

@@ -140,3 +140,24 @@ func TestGuard_FollowsWorkerProfile(t *testing.T) {
 		require.Equal(t, 1, strings.Count(h.read(t, "calls"), "start --no-block k0sworker"))
 	})
 }
+
+func TestGuard_AsksForHostNameThatK0sStartedWith(t *testing.T) {
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "--hostname-override=ws-1", "", 1))
+	h.program(t, "uname", "echo WS-1") // set by one of the user's preK0sCommands
+	require.Zero(t, h.guard(t, "before-k0s"))
+	h.program(t, "uname", "echo renamed-by-owner")
+	h.guard(t, "watch", present, notFound, notFound, notFound)
+	h.requireLent(t, false, "the Node ws-1 is deleted")
+}
+
+func TestGuard_KeepsUploadsOfNextAttemptWhileK0sRestarts(t *testing.T) {
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	require.Zero(t, h.guard(t, "before-k0s"))
+	require.False(t, h.has(directory))
+	h.touch(t, directory+"/clean.sh")
+	require.Zero(t, h.guard(t, "before-k0s"))
+	require.True(t, h.has(directory+"/clean.sh"))
+}

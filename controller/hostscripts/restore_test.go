@@ -104,7 +104,7 @@ func TestCleanUp_KeepsWhatOwnerAddedMeanwhile(t *testing.T) {
 	onEachShell(t, func(t *testing.T, path string) {
 		for _, owners := range [][]string{
 			{"sys/class/net/podman0", "run/netns/cni-podman", "opt/cni/bin/macvlan", "var/lib/cni/networks/net/10.244.0.3", "etc/5spot/keep"},
-			{"etc/systemd/system/k3s.service", "var/log/pods/default_b_b-2/0.log", "var/lib/kubelet/device-plugins/kubelet.sock"},
+			{"etc/systemd/system/k3s.service", "var/log/pods/default_b_b-2/0.log", "var/lib/kubelet/device-plugins/kubelet.sock", "opt/cni/bin/bridge"},
 			{"etc/systemd/system/k0scontroller.service", "var/lib/k0s/etcd/db"},
 		} {
 			h := newWorkstation(t, path)
