@@ -192,3 +192,12 @@ func TestSSHAddress(t *testing.T) {
 		require.Equal(t, test.ok, ok, test.spec)
 	}
 }
+
+func TestJoinOf_RecognizesStandardKubeletDirectory(t *testing.T) {
+	sm := lent(t, "v1beta2", noSpec, remoteMachine)
+	standard := func(args ...any) bool { return joinOf(sm, map[string]any{"args": args}).StandardKubeletDirectory }
+	require.True(t, standard("--kubelet-root-dir=/var/lib/kubelet", "--debug"))
+	require.True(t, standard("--kubelet-root-dir", `"/var/lib/kubelet/"`))
+	require.True(t, standard("--kubelet-extra-args=--root-dir=/var/lib/kubelet"))
+	require.False(t, standard("--kubelet-root-dir=/var/lib/kubelet-lent"))
+}

@@ -2,6 +2,7 @@ package capi
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -18,7 +19,7 @@ const kubeletArgument = "--kubelet-extra-args"
 // joinOf describes the join of a host from the spec of its K0sWorkerConfig. A user who gives the
 // kubelet a cgroup root also decides on its priority.
 func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts.Join {
-	_, flags := splitArguments(bootstrap)
+	others, flags := splitArguments(bootstrap)
 	ownCgroups := strings.Contains(flags, "--cgroup-root=") || strings.Contains(flags, "--cgroups-per-qos=false")
 	remote, _ := specOf(sm.Spec.InfrastructureSpec, "") // checked by AsksHost
 	const ingress = "/etc/haproxy/certs/"               // for a control plane behind an ingress
@@ -31,6 +32,8 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 		Idle:           sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
 		MemoryReserve:  sm.Spec.MemoryReserve,
 	}
+	standard := regexp.MustCompile(`-root-dir[= "']+/var/lib/kubelet/?(["'\s]|$)`)
+	join.StandardKubeletDirectory = standard.MatchString(fmt.Sprintln(others...) + flags)
 	if !CleansPods(sm) {
 		return join // the user's clean-up commands may need the user's files and k0s
 	}

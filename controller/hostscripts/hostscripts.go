@@ -55,6 +55,8 @@ type Join struct {
 	Idle bool
 	// MemoryReserve is spec.memoryReserve.
 	MemoryReserve string
+	// StandardKubeletDirectory means that the kubelet uses /var/lib/kubelet, like k3s and kubeadm.
+	StandardKubeletDirectory bool
 }
 
 // File is a file to write on the host before any command runs.
@@ -95,6 +97,9 @@ func data(join Join, config reclaim.Config) string {
 	write("reserve", join.MemoryReserve)
 	if join.Idle {
 		write("priority", "idle")
+	}
+	if join.StandardKubeletDirectory {
+		write("kubelet-directory", "standard")
 	}
 	write("command", config.MatchCommands...)
 	write("argv", config.MatchArgvSubstrings...)

@@ -48,3 +48,21 @@ func TestCleanUp_SparesK0sInOwnersContainer(t *testing.T) {
 	require.NoError(t, shim.Process.Signal(syscall.SIGTERM))
 	require.EqualError(t, shim.Wait(), "signal: terminated")
 }
+
+func TestJoin_RefusesDirectoriesOfOwnersCluster(t *testing.T) {
+	for says, owners := range map[string][]string{
+		"a k0s of its owner":        {"run/k0s/status.sock", "var/lib/k0s/kubelet.conf"}, // started without a service
+		"remove --kubelet-root-dir": {"etc/systemd/system/k3s.service"},
+	} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		join := Join{StandardKubeletDirectory: true}
+		h.lend(t, join)
+		h.cleanUp(t, "ws-1")
+		h.touch(t, owners...)
+		t.Run(says, func(t *testing.T) {
+			status, output := h.joinAs(t, join)
+			require.Equal(t, StatusUnchecked, status)
+			require.Contains(t, output, says)
+		})
+	}
+}

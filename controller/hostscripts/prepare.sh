@@ -65,10 +65,16 @@ install_units() {
   limit 20 sync "$record"/* "$drop_ins"/* "$units"/*.slice "$units/5spot-guard.service" 2>/dev/null || true
 }
 
-# prepare_host refuses a host with another k0s, whose data the clean-up would delete.
+# worker_runs also finds a k0s worker that was started without a service.
+worker_runs() { [ -e "$root/run/k0s/status.sock" ] && [ -e "$root/var/lib/k0s/kubelet.conf" ]; }
+
+# prepare_host refuses a host with another k0s or kubelet whose data the clean-up would delete.
 prepare_host() {
-  if read_unit || [ -n "$(recorded machine)" ] || owner_has_k0s_controller; then
+  if read_unit || [ -n "$(recorded machine)" ] || owner_has_k0s_controller || worker_runs; then
     refuse "$UNCHECKED" "it has a k0s of its owner or of another Machine; remove that one, or correct the address"
+  fi
+  if [ -n "$(values kubelet-directory)" ] && owner_has_kubernetes; then
+    refuse "$UNCHECKED" "a Kubernetes of its owner uses /var/lib/kubelet; remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"
   fi
   missing=$(values file | while IFS= read -r file; do [ -e "$root$file" ] || printf '%s ' "$file"; done)
   [ -z "$missing" ] || refuse "$UNCHECKED" "an earlier clean-up has just removed ${missing}and the next attempt uploads it again"
