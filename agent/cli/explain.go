@@ -31,7 +31,7 @@ func explainCommand(env Env, o *options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			v := match.New(c).Judge(p)
+			v := match.New(c).Judge(asService(p))
 			explain(env.Out, p, v)
 			if v.Fires() {
 				return &codedError{ExitMatch, errReported}
@@ -42,11 +42,7 @@ func explainCommand(env Env, o *options) *cobra.Command {
 }
 
 func explain(out io.Writer, p match.Process, v match.Verdict) {
-	fmt.Fprintf(out, "PID %d\n  command:   %q\n  arguments: %q\n", p.PID, p.Comm, p.Argv)
-	if p.Exe != "" {
-		fmt.Fprintf(out, "  program:   %q\n", p.Exe)
-	}
-	fmt.Fprintf(out, "  cgroup:    %q\n", p.Cgroup)
+	fmt.Fprintf(out, "PID %d\n  command:   %q\n  arguments: %q\n  cgroup:    %q\n", p.PID, p.Comm, p.Argv, p.Cgroup)
 	fmt.Fprintln(out, conclusion(v))
 }
 

@@ -54,11 +54,18 @@ func hits(ctx context.Context, env Env, m *match.Matcher) (_ []hit, err error) {
 		if err != nil { // it has ended, or its arguments cannot be read: the agent does not match it either
 			continue
 		}
-		if v := m.Judge(p); v.Fires() {
+		if v := m.Judge(asService(p)); v.Fires() {
 			found = append(found, hit{PID: pid, Comm: p.Comm, List: v.Rule.List, Entry: v.Rule.Entry})
 		}
 	}
 	return found, ctx.Err()
+}
+
+// asService returns a process as the agent's service sees it. Root can read more, and would otherwise
+// get a match on which the service does not act.
+func asService(p match.Process) match.Process {
+	p.Exe = ""
+	return p
 }
 
 // readTimeout is half of the time limit for reading the arguments of one process.
