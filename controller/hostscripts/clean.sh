@@ -127,6 +127,14 @@ stop_k0s() {
 # in_sandboxes PATTERN prints the matches in the database of containerd.
 in_sandboxes() { tr "\000" "\n" <"$sandboxes" | grep -aoE "$1" | sort -u; } 2>/dev/null
 
+# uninstall_agent tries again, because systemd can be slow to answer during a boot.
+uninstall_agent() {
+  agent=$root/usr/local/bin/5spot-reclaim-agent
+  for _ in 1 2 3; do
+    if [ ! -x "$agent" ] || limit 60 "$agent" uninstall; then return; fi
+  done
+}
+
 # forget_sandboxes removes the network namespaces of the pods, and the database in which containerd
 # lists them. If k0s reset finds a sandbox, it removes every network namespace of the host.
 forget_sandboxes() {
@@ -186,8 +194,7 @@ clean_up() (
   [ -z "$lent_as" ] || begin_restore || return 0
   [ -z "$lent_as" ] || end_idle
   ! $installed || stop_k0s
-  agent=$root/usr/local/bin/5spot-reclaim-agent
-  [ ! -x "$agent" ] || limit 20 "$agent" uninstall
+  uninstall_agent
   [ -z "$lent_as" ] || remove_token
   if $installed; then
     [ -z "$lent_as" ] || {

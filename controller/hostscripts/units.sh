@@ -89,6 +89,7 @@ ExecStart=/bin/sh $record/guard.sh watch
 SyslogIdentifier=5spot-guard
 Restart=on-failure
 RestartSec=30
+TimeoutStopSec=5
 [Install]
 WantedBy=multi-user.target
 UNIT

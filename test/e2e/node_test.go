@@ -154,6 +154,7 @@ func (s *environment) installAgain() {
 
 // figure prints a duration.
 func (s *environment) figure(what string, from, to time.Time) {
+	s.Helper()
 	s.Logf("%-32s %6d ms", what, to.Sub(from).Milliseconds())
 }
 
