@@ -20,7 +20,12 @@ while :; do dd if=/dev/zero of=/data bs=1M count=64 conv=fsync status=none; done
 // BenchmarkOwnersBuild measures a parallel build beside pods that use every processor and the disk.
 // Builds without and with the cluster alternate, because the speed of the emulation drifts.
 func BenchmarkOwnersBuild(b *testing.B) {
-	s, _ := newWorkstation(b)
+	s, _ := newWorkstation(b, 2)
+	defer func() {
+		if b.Failed() {
+			s.explain()
+		}
+	}()
 	s.lend("java")
 	s.startBusyPod("idle")
 	s.build() // fills the caches

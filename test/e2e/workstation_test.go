@@ -21,7 +21,7 @@ import (
 
 func TestWorkstation_IsLeftAsFound(t *testing.T) {
 	t.Parallel()
-	s, workstation := newWorkstation(t)
+	s, workstation := newWorkstation(t, 1)
 	s.onHost("/opt/test/owner.sh")
 	all, persistent := s.state("all"), s.state("")
 	s.runSteps([]step{
@@ -49,7 +49,7 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 }
 
 // newWorkstation is newEnvironment with an emulated workstation.
-func newWorkstation(t testing.TB) (*environment, *vm.VM) {
+func newWorkstation(t testing.TB, processors int) (*environment, *vm.VM) {
 	t.Helper()
 	binaries := controlplane.RequireNode(t)
 	root, idler := t.TempDir(), buildIdler(t)
@@ -69,7 +69,7 @@ func newWorkstation(t testing.TB) (*environment, *vm.VM) {
 	s.startClusters()
 	_, port := s.childAddress()
 	began := time.Now()
-	workstation := vm.Boot(t, vm.Options{Files: root, SSHPort: s.ssh.Port, Key: s.ssh.Key, APIPort: port})
+	workstation := vm.Boot(t, vm.Options{Files: root, SSHPort: s.ssh.Port, Key: s.ssh.Key, APIPort: port, Processors: processors})
 	s.figure("boot", began, time.Now())
 	s.host = workstation
 	s.installSoftware()

@@ -40,9 +40,11 @@ type Options struct {
 	Key     []byte
 	// APIPort is the port of this machine's loopback interface that the workstation reaches.
 	APIPort string
+	// Processors is the number of processors. One costs the least, and rules out races in the emulator.
+	Processors int
 }
 
-// VM is a workstation with two processors and 4 GiB of memory.
+// VM is a workstation with 4 GiB of memory.
 type VM struct {
 	t       testing.TB
 	options Options
@@ -68,7 +70,13 @@ func Boot(t testing.TB, o Options) *VM {
 	require.NoError(t, err)
 	v.dir, err = process.NewDir("vm-")
 	require.NoError(t, err)
-	t.Cleanup(func() { v.CutPower(); require.NoError(t, v.dir.Remove()) })
+	t.Cleanup(func() {
+		if t.Failed() && v.qemu != nil {
+			t.Logf("console of the workstation (running: %t):\n%s", v.qemu.Running(), v.qemu.Log())
+		}
+		v.CutPower()
+		require.NoError(t, v.dir.Remove())
+	})
 	require.NoError(t, v.createDisk())
 	v.Start()
 	return v
@@ -79,7 +87,7 @@ func (v *VM) Start() {
 	v.t.Helper()
 	var err error
 	v.qemu, err = process.Start(exec.Command("qemu-system-x86_64", "-nodefaults", "-no-reboot", "-display", "none", "-serial", "stdio",
-		"-machine", "q35,sata=off", "-accel", "tcg,thread=multi,tb-size=1024", "-cpu", "Westmere", "-smp", "2", "-m", "4096",
+		"-machine", "q35,sata=off", "-accel", "tcg,thread=multi,tb-size=1024", "-cpu", "Westmere", "-smp", fmt.Sprint(v.options.Processors), "-m", "4096",
 		"-kernel", filepath.Join(v.image, "kernel"), "-initrd", filepath.Join(v.image, "initrd"),
 		"-append", "root=/dev/vda rw console=ttyS0 quiet panic=-1 net.ifnames=0 fsck.mode=skip no_timer_check tsc=reliable "+
 			"mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests systemd.ssh_auto=no", // these make the emulation faster
@@ -92,7 +100,7 @@ func (v *VM) Start() {
 		}
 		return strings.Contains(v.qemu.Log(), booted) && v.connect(ctx) == nil, nil
 	})
-	require.NoError(v.t, err, v.qemu.Log())
+	require.NoError(v.t, err)
 }
 
 func (v *VM) connect(ctx context.Context) error {
@@ -124,7 +132,7 @@ func (v *VM) Reboot() {
 	select {
 	case <-v.qemu.Ended():
 	case <-time.After(timeout):
-		require.FailNow(v.t, "the workstation does not shut down", v.qemu.Log())
+		require.FailNow(v.t, "the workstation does not shut down")
 	}
 	v.Start()
 }
