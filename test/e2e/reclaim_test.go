@@ -72,8 +72,16 @@ func (s *environment) reclaimed() {
 	s.requireIdle()
 	started := time.Now()
 	s.onHost("systemctl", "start", "owner")
-	gone := s.await("the Node is out", func() bool { return s.node() == nil })
-	dead := s.await("the pods are dead", func() bool { return s.count("stubborn") == 0 })
+	var gone, dead time.Time
+	s.await("the Node is out and the pods are dead, in either order", func() bool {
+		if gone.IsZero() && s.node() == nil {
+			gone = time.Now()
+		}
+		if dead.IsZero() && s.count("stubborn") == 0 {
+			dead = time.Now()
+		}
+		return !gone.IsZero() && !dead.IsZero()
+	})
 	s.figure("java → Node out", started, gone)
 	s.figure("java → last pod process dead", started, dead)
 	s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })

@@ -37,7 +37,9 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 		{"it stays lent after a reboot", func(s *environment) { s.staysAfterAReboot(workstation) }},
 		{"it completes its clean-up after a power cut", func(s *environment) {
 			// The clean-up waits for k0s to stop, so the power is cut in the middle of it.
-			s.onHost("sh", "-c", `kill -STOP "$(systemctl show --value -p MainPID k0sworker)" && systemctl start owner`)
+			s.onHost("sh", "-c", `set -e; cd /run/systemd/system; mkdir -p k0sworker.service.d
+printf '[Service]\nExecStop=sleep infinity\nTimeoutStopSec=infinity\n' >k0sworker.service.d/slow.conf
+systemctl daemon-reload; systemctl start owner`)
 			s.await("k0s is being stopped", func() bool { return s.unit("k0sworker", "ActiveState") == "deactivating" })
 			workstation.CutPower()
 			workstation.Start()
