@@ -29,7 +29,7 @@ import (
 )
 
 func TestContract_Simulated(t *testing.T) {
-	run(t, apiserver.NewClient(apiserver.New(apiserver.NewScheme(), time.Now, func(apiserver.Change) {}), &apiserver.Direct{}))
+	run(t, apiserver.NewClient(apiserver.New(apiserver.NewScheme(), func(apiserver.Change) {}), apiserver.Direct()))
 }
 
 func TestContract_Real(t *testing.T) {

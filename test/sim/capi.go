@@ -41,13 +41,13 @@ func (c *clusterAPI) wakeAfter(name string, d time.Duration) {
 		return
 	}
 	c.pending[name] = true
-	due := c.w.loop.Now().Add(d)
+	due := time.Now().Add(d)
 	if earliest := c.last[name].Add(time.Second); due.Before(earliest) {
 		due = earliest
 	}
 	c.w.loop.At(due, func() {
 		delete(c.pending, name)
-		c.last[name] = c.w.loop.Now()
+		c.last[name] = time.Now()
 		if machine := c.w.read(machineKind(), name); machine != nil && c.manages(machine) {
 			c.reconcile(name, machine)
 		}
@@ -59,7 +59,7 @@ func (c *clusterAPI) reconcile(name string, machine *unstructured.Unstructured) 
 		c.delete(name, machine)
 		return
 	}
-	age := c.w.loop.Now().Sub(machine.GetCreationTimestamp().Time)
+	age := time.Since(machine.GetCreationTimestamp().Time)
 	infrastructure, config := c.w.read(remoteMachineKind(), name), c.w.read(workerConfigKind(), name)
 	provisioned := infrastructure != nil && flag(infrastructure, "status", "initialization", "provisioned")
 	c.adopt(infrastructure, machine)

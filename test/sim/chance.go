@@ -5,21 +5,15 @@ import (
 	"hash/fnv"
 	"math/rand/v2"
 	"time"
-
-	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
 // chance returns a number from 0 to 1 that depends on the seed, the time and what it is for, and on
 // nothing that was drawn before. So the order of events at the same time does not matter.
 func (w *World) chance(what ...string) float64 {
-	return w.chanceAt(w.loop.Now(), what...)
-}
-
-func (w *World) chanceAt(at time.Time, what ...string) float64 {
 	sum := fnv.New64a()
 	var number [16]byte
 	binary.LittleEndian.PutUint64(number[:8], w.options.Seed)
-	binary.LittleEndian.PutUint64(number[8:], uint64(at.UnixNano()))
+	binary.LittleEndian.PutUint64(number[8:], uint64(time.Now().UnixNano()))
 	_, _ = sum.Write(number[:])
 	for _, part := range what {
 		_, _ = sum.Write([]byte(part))
@@ -31,15 +25,4 @@ func (w *World) chanceAt(at time.Time, what ...string) float64 {
 // between returns a duration from shortest to longest.
 func (w *World) between(shortest, longest time.Duration, what ...string) time.Duration {
 	return shortest + time.Duration(w.chance(what...)*float64(longest-shortest))
-}
-
-// digestOf adds a write to the digest of the run.
-func (w *World) digestOf(change apiserver.Change) {
-	sum := fnv.New64a()
-	var number [16]byte
-	binary.LittleEndian.PutUint64(number[:8], w.digest)
-	binary.LittleEndian.PutUint64(number[8:], uint64(w.loop.Now().UnixNano()))
-	_, _ = sum.Write(number[:])
-	_, _ = sum.Write([]byte(change.Kind.Kind + change.Object().GetName() + change.Object().GetResourceVersion()))
-	w.digest = sum.Sum64()
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	eventsv1 "k8s.io/api/events/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -27,7 +26,7 @@ const (
 // StopController kills all replicas. None runs until StartController is called.
 func (w *World) StopController() {
 	w.Note("the controller is stopped")
-	for _, r := range w.running() {
+	for _, r := range w.replicas {
 		r.Kill()
 	}
 	w.leader = nil
@@ -72,16 +71,12 @@ func (w *World) takeOver() {
 // lead starts a controller process that leads from now on.
 func (w *World) lead() {
 	w.Note("a new replica of the controller leads")
-	leader, err := replica.Start(replica.Options{
-		Loop: w.loop, Network: w.faults, Management: w.management, Child: w.child,
+	w.leader = replica.Start(replica.Options{
+		Loop: w.loop, Transport: w.faults.transport, Lag: w.faults.lag, Management: w.management, Child: w.child,
 		ChildKey: childcluster.ClusterKey{Namespace: Namespace, Name: ClusterName},
-		Probe:    w.probe, Still: w.still, Log: w.log, Events: recorder{w}, Flags: w.options.Flags, Build: w.options.Build,
+		Probe:    w.probe, Still: w.still, Log: w.log, Events: recorder{w}, Flags: w.options.Flags, Plant: w.options.Plant,
 	})
-	require.NoError(w.t, err)
-	if w.leader != nil {
-		w.former = append(w.former, w.leader)
-	}
-	w.leader = leader
+	w.replicas = append(slices.DeleteFunc(w.replicas, (*replica.Replica).Dead), w.leader)
 	w.connectSoon()
 }
 
@@ -100,15 +95,6 @@ func (w *World) connectSoon() {
 	})
 }
 
-// running returns the controller's processes that are not dead.
-func (w *World) running() []*replica.Replica {
-	if w.leader == nil {
-		return nil
-	}
-	w.former = slices.DeleteFunc(w.former, (*replica.Replica).Dead)
-	return append(slices.Clone(w.former), w.leader)
-}
-
 func (w *World) still(name string) bool {
 	h := w.byName[name]
 	return h != nil && h.scheduled != nil && w.options.Observer != nil && w.options.Observer.Still(h)
@@ -116,7 +102,7 @@ func (w *World) still(name string) bool {
 
 // Resume has the controllers poll a host when they would; see Observer.
 func (h *Host) Resume() {
-	for _, r := range h.w.running() {
+	for _, r := range h.w.replicas {
 		r.Resume(managed(h.Name))
 	}
 }

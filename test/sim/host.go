@@ -38,7 +38,6 @@ const (
 	NotReady       Defect = "the kubelet reports NotReady"
 	PodsStuck      Defect = "the kubelet does not end pods"
 	NoGuard        Defect = "a join installs no guard, as with a released controller"
-	Kept           Defect = "/etc/5spot/keep exists"
 )
 
 // Host is a workstation.

@@ -4,44 +4,11 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
-
-// Request is a call of the controller to an API server. Its String is "patch ScheduledMachine/status"
-// or "delete Node", for example.
-type Request struct {
-	apiserver.Call
-	// Child is false for the management cluster.
-	Child bool
-}
-
-// Answer is what becomes of a Request. The zero value lets it pass.
-type Answer struct {
-	// Delay is added to the request's time on its way.
-	Delay time.Duration
-	// Refuse is returned, and the request has no effect.
-	Refuse error
-	// Lose has the request take effect, and the controller get a network error.
-	Lose bool
-	// Crash calls KillLeader before the answer arrives.
-	Crash bool
-}
-
-// Intercept calls decide for every request that the controller sends, until stop is called. Of
-// several answers, the first one that is not zero counts. decide must not let time pass.
-func (w *World) Intercept(decide func(Request) Answer) (stop func()) {
-	index := len(w.faults.interceptors)
-	w.faults.interceptors = append(w.faults.interceptors, decide)
-	return func() { w.faults.interceptors[index] = func(Request) Answer { return Answer{} } }
-}
 
 // Lag delays the watch events of a kind, "Node" for example, from now on. 0 ends that.
 func (w *World) Lag(kind string, d time.Duration) {
 	w.Note("fault: watches of %s lag by %s", kind, d)
-	if w.faults.lags == nil {
-		w.faults.lags = map[string]time.Duration{}
-	}
 	w.faults.lags[kind] = d
 }
 
@@ -82,7 +49,7 @@ func (w *World) BackUpChild() (restore func()) {
 	return func() {
 		w.Note("fault: the child cluster is restored from a backup")
 		w.ChildDown()
-		for _, r := range w.running() {
+		for _, r := range w.replicas {
 			r.Disconnect()
 		}
 		back()

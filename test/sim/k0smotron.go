@@ -22,8 +22,7 @@ const (
 // k0smotron simulates its RemoteMachine controller: it reaches hosts over SSH, one command after
 // the other.
 type k0smotron struct {
-	w    *World
-	busy int
+	w *World
 	// queue are the names that wait for a worker; running those that have one, with whether they
 	// changed meanwhile.
 	queue   []string
@@ -57,10 +56,9 @@ func (k *k0smotron) enqueue(name string) {
 }
 
 func (k *k0smotron) next() {
-	for k.busy < remoteWorkers && len(k.queue) > 0 {
+	for len(k.running) < remoteWorkers && len(k.queue) > 0 {
 		name := k.queue[0]
 		k.queue = k.queue[1:]
-		k.busy++
 		k.running[name] = false
 		k.w.loop.After(10*time.Millisecond, func() { k.reconcile(name) })
 	}
@@ -70,7 +68,6 @@ func (k *k0smotron) next() {
 func (k *k0smotron) done(name, failure string) {
 	changed := k.running[name]
 	delete(k.running, name)
-	k.busy--
 	k.note(name, failure)
 	switch {
 	case failure == "":

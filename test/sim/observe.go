@@ -106,9 +106,6 @@ func (w *World) Node(name string) *corev1.Node {
 	return node
 }
 
-// Digest is the same for runs that are the same.
-func (w *World) Digest() uint64 { return w.digest }
-
 // Metric returns the sum of the leader's series that have all the labels, each given as
 // "name=value". Of a histogram it returns the count.
 func (w *World) Metric(name string, labels ...string) float64 {

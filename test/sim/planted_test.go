@@ -2,27 +2,27 @@ package sim_test
 
 import (
 	"context"
-	"slices"
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/setup"
+	"5spot.finos.org/node-reclaim/controller/emergency"
+	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/test/sim"
 	"5spot.finos.org/node-reclaim/test/sim/replica"
 )
 
 // violated returns the stories of the rules that do not hold in a reclaim.
-func violated(t *testing.T, o sim.Options) map[sim.Rule]string {
+func violated(t *testing.T, plant replica.Plant) map[sim.Rule]string {
 	t.Helper()
 	found := map[sim.Rule]string{}
-	sim.Run(t, o, func(_ *testing.T, w *sim.World) {
+	sim.Run(t, sim.Options{Plant: plant}, func(_ *testing.T, w *sim.World) {
 		w.Allow(sim.Rules()...)
 		h := w.Add("ws-1")
 		w.Pass(2 * time.Minute)
@@ -35,50 +35,21 @@ func violated(t *testing.T, o sim.Options) map[sim.Rule]string {
 	return found
 }
 
-// planted runs the product, and one of its controllers with clients that a test has changed.
-func planted(name string, change func(*replica.Environment)) func(replica.Environment) ([]setup.Controller, error) {
-	return func(e replica.Environment) ([]setup.Controller, error) {
-		controllers, err := replica.Product(e)
-		if err != nil {
-			return nil, err
-		}
-		e.Registry = prometheus.NewRegistry()
-		change(&e)
-		changed, err := replica.Product(e)
-		for i := range controllers {
-			if controllers[i].Name == name {
-				controllers[i] = changed[i]
-			}
-		}
-		return controllers, err
-	}
-}
-
 // lateRecords stores the record of a removal only after it has returned.
-type lateRecords struct{ client.Client }
-
-func (c lateRecords) Status() client.SubResourceWriter { return lateStatus{c.Client.Status()} }
-
-type lateStatus struct{ client.SubResourceWriter }
-
-func (s lateStatus) Patch(ctx context.Context, object client.Object, patch client.Patch, opts ...client.SubResourcePatchOption) error {
-	sm := object.(*v1alpha1.ScheduledMachine)
+func lateRecords(ctx context.Context, c client.Client, _ string, object client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
+	sm := object.(*v1alpha1.ScheduledMachine).DeepCopy()
 	if !sm.Status.Reclaim.Holds() || sm.Status.Reclaim.NodeDeletedAt != nil {
-		return s.SubResourceWriter.Patch(ctx, object, patch, opts...)
+		return c.Status().Patch(ctx, object, patch)
 	}
-	late := sm.DeepCopy()
-	go func() {
-		<-time.After(50 * time.Millisecond)
-		_ = s.SubResourceWriter.Patch(context.WithoutCancel(ctx), late, patch)
-	}()
+	time.AfterFunc(50*time.Millisecond, func() { _ = c.Status().Patch(context.WithoutCancel(ctx), sm, patch) })
 	return nil
 }
 
 func TestPlantedFault_NodeDeletedBeforeTheRecordIsStored(t *testing.T) {
-	t.Parallel()
-	var o sim.Options
-	o.Build = planted("emergency", func(e *replica.Environment) { e.Client = lateRecords{e.Client} })
-	require.Regexp(t, `(?s)owner: starts idea.*agent: requests.*5spot: removes Node.*VIOLATED`, violated(t, o)[sim.RuleRecord])
+	found := violated(t, func(r *emergency.Reconciler, _ *scheduledmachine.Reconciler) {
+		r.Client = interceptor.NewClient(r.Client.(client.WithWatch), interceptor.Funcs{SubResourcePatch: lateRecords})
+	})
+	require.Regexp(t, `(?s)owner: starts idea.*agent: requests.*5spot: removes Node.*VIOLATED`, found[sim.RuleRecord])
 }
 
 // lagging learns of a hold ten seconds late.
@@ -94,15 +65,12 @@ func (c lagging) Get(ctx context.Context, key types.NamespacedName, into client.
 }
 
 func TestPlantedFault_HoldIgnoresStaleCache(t *testing.T) {
-	t.Parallel()
-	var o sim.Options
-	o.Build = planted("scheduledmachine", func(e *replica.Environment) { e.Client = lagging{e.Client} })
-	require.Empty(t, violated(t, o), "the API server is asked before a Machine is created")
-	o.Build = planted("scheduledmachine", func(e *replica.Environment) {
-		e.Client = lagging{e.Client}
-		e.Live = e.Client
+	found := violated(t, func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) { r.Client = lagging{r.Client} })
+	require.Empty(t, found, "the API server is asked before a Machine is created")
+	found = violated(t, func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) {
+		r.Client, r.Live = lagging{r.Client}, lagging{r.Client}
 	})
-	require.Contains(t, violated(t, o), sim.RuleHeldOut)
+	require.Regexp(t, `(?s)held=true.*5spot: creates Machine.*VIOLATED`, found[sim.RuleHeldOut])
 }
 
 // forgetful loses the answer each time that it creates a Machine, and tries again under another
@@ -122,20 +90,12 @@ func (c forgetful) Create(ctx context.Context, object client.Object, opts ...cli
 }
 
 func TestPlantedFault_MachineCreatedTwiceAfterLostResponse(t *testing.T) {
-	t.Parallel()
-	var o sim.Options
-	o.Build = planted("scheduledmachine", func(e *replica.Environment) { e.Client = forgetful{e.Client} })
-	require.Contains(t, violated(t, o), sim.RuleOneMachine)
+	found := violated(t, func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) { r.Client = forgetful{r.Client} })
+	require.Regexp(t, `(?s)5spot: creates Machine.*ws-1-2 is the second one`, found[sim.RuleOneMachine])
 }
 
-func TestPlantedFault_NoEmergencyController(t *testing.T) {
-	t.Parallel()
-	var o sim.Options
-	o.Build = func(e replica.Environment) ([]setup.Controller, error) {
-		controllers, err := replica.Product(e)
-		return slices.DeleteFunc(controllers, func(c setup.Controller) bool { return c.Name == "emergency" }), err
-	}
-	found := violated(t, o)
+func TestPlantedFault_RequestIsNotHandled(t *testing.T) {
+	found := violated(t, func(r *emergency.Reconciler, _ *scheduledmachine.Reconciler) { r.Suspended = true })
 	require.Contains(t, found, sim.RuleNodeGone)
 	require.Contains(t, found, sim.RuleOneEvent)
 }

@@ -77,34 +77,19 @@ func (a *alarm) set(h *Host, holds bool, start time.Time, limit time.Duration, r
 	if a.since.IsZero() {
 		since := time.Now()
 		a.since = since
-		h.w.loop.At(latest(a.since, start.Add(limit)), func() { a.expire(h, since, start, limit, ring) })
+		h.w.loop.At(latest(since, start.Add(limit)), func() {
+			h.awaitBy(start, limit, func() {
+				if a.since.Equal(since) {
+					ring()
+				}
+			})
+		})
 	}
-}
-
-func (a *alarm) expire(h *Host, since, start time.Time, limit time.Duration, ring func()) {
-	if a.since != since || since.IsZero() {
-		return
-	}
-	if left := h.w.left(start, limit); left > 0 {
-		h.w.loop.After(left, func() { a.expire(h, since, start, limit, ring) })
-		return
-	}
-	ring()
-}
-
-// left returns how much is left of a limit, not counting outages.
-func (w *World) left(start time.Time, limit time.Duration) time.Duration {
-	now := w.loop.Now()
-	left := limit - now.Sub(start) + w.faults.down.during(start, now)
-	if !w.faults.down.since.IsZero() {
-		left = max(left, time.Second) // checked again after the outage
-	}
-	return left
 }
 
 // check evaluates the rules about pods after each change of the host.
 func (h *Host) check() {
-	pods, now := len(h.containers) > 0 && h.power == on, h.w.loop.Now()
+	pods, now := len(h.containers) > 0 && h.power == on, time.Now()
 	start := now
 	if h.node != nil && !h.agent.armed {
 		start = latest(start, h.node.CreationTimestamp.Add(installing))
@@ -122,7 +107,7 @@ func (h *Host) check() {
 // moment would leave the Machine behind.
 func (h *Host) recordFirst(change apiserver.Change) {
 	machine := h.w.read(machineKind(), h.Name)
-	if change.New != nil || h.w.faults.sender == nil || h.scheduled == nil || machine == nil {
+	if change.New != nil || h.w.faults.serving == nil || h.scheduled == nil || machine == nil {
 		return
 	}
 	if deleted := machine.GetDeletionTimestamp(); deleted != nil && !h.request.precedes(change.Old.GetUID(), deleted.Time) {
@@ -174,9 +159,13 @@ func (h *Host) requested() {
 	})
 }
 
-// awaitBy calls check when the limit is over.
+// awaitBy calls check when the limit is over, not counting outages.
 func (h *Host) awaitBy(start time.Time, limit time.Duration, check func()) {
-	if left := h.w.left(start, limit); left > 0 {
+	left := limit - time.Since(start) + h.w.faults.down.during(start, time.Now())
+	if !h.w.faults.down.since.IsZero() {
+		left = max(left, time.Second) // checked again after the outage
+	}
+	if left > 0 {
 		h.w.loop.After(left, func() { h.awaitBy(start, limit, check) })
 		return
 	}
@@ -220,7 +209,7 @@ func (w *World) closedFor(at time.Time) time.Duration {
 
 // machineChanged checks each Machine that the controller creates.
 func (w *World) machineChanged(change apiserver.Change) {
-	if change.Old != nil || w.faults.sender == nil {
+	if change.Old != nil || w.faults.serving == nil {
 		return
 	}
 	h := w.byName[change.New.GetLabels()[v1alpha1.ScheduledMachineLabel]]
@@ -231,7 +220,7 @@ func (w *World) machineChanged(change apiserver.Change) {
 	if first := h.Machine(); first != nil && first.GetUID() != change.New.GetUID() {
 		h.violated(RuleOneMachine, "%s is the second one", change.New.GetName())
 	}
-	sent := w.faults.sentAt
+	sent := w.faults.serving.sent
 	if !h.outSince.IsZero() && h.outSince.Before(sent) {
 		h.violated(RuleHeldOut, "a Machine was created at %s although the machine is held out since %s", clock(sent), clock(h.outSince))
 	}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -20,6 +21,7 @@ import (
 // Run runs a scenario in a new World whose controller has just started. time.Now is virtual in it.
 func Run(t *testing.T, o Options, scenario func(*testing.T, *World)) {
 	t.Helper()
+	debug.SetGCPercent(800) // a run makes gigabytes of short-lived copies, and keeps little
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, o)
 		defer w.end()

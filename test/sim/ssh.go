@@ -103,8 +103,6 @@ func (h *Host) refusal(config *unstructured.Unstructured) int {
 	}
 	sm, _ := h.w.management.Tables.Get(scheduledMachineKind(), managed(config.GetName())).(*v1alpha1.ScheduledMachine)
 	switch {
-	case h.has(Kept):
-		return hostscripts.StatusKept
 	case sm != nil && slices.ContainsFunc(sm.Spec.KillIfCommands, h.Runs):
 		return hostscripts.StatusProgramRuns
 	case h.k0s != nil && h.k0s.machine != config.GetName():

@@ -70,7 +70,7 @@ func (w *World) traced(name string) bool {
 // record adds a write to the story.
 func (w *World) record(name string, change apiserver.Change) {
 	actor := "cluster"
-	if w.faults.sender != nil {
+	if w.faults.serving != nil {
 		actor = "5spot"
 	} else if change.Kind == podKind() {
 		return

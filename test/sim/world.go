@@ -19,7 +19,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/setup"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 	"5spot.finos.org/node-reclaim/test/sim/loop"
 	"5spot.finos.org/node-reclaim/test/sim/replica"
@@ -38,12 +37,12 @@ type Options struct {
 	Start time.Time
 	// Flags are those of the controller.
 	Flags Flags
-	// Faults are random faults; by default there are none.
-	Faults Faults
+	// Faults adds the random faults of a bad month.
+	Faults bool
 	// Trace is the machine of which the story has every request and log line.
 	Trace string
-	// Build returns the controllers; nil means the product's.
-	Build func(replica.Environment) ([]setup.Controller, error)
+	// Plant is optional.
+	Plant replica.Plant
 	// Observer is optional.
 	Observer Observer
 }
@@ -79,14 +78,13 @@ type World struct {
 	scheduler *scheduler
 	faults    *faults
 	leader    *replica.Replica
-	// former are processes that led before; one that was frozen may not know yet.
-	former []*replica.Replica
+	// replicas has the leader and those that led before; one that was frozen may not know yet.
+	replicas []*replica.Replica
 
 	events     map[string][]*eventsv1.Event
 	story      story
 	allowed    []Rule
 	violations []Violation
-	digest     uint64
 }
 
 // Kinds of the simulated objects.
@@ -117,10 +115,10 @@ func newWorld(t *testing.T, o Options) *World {
 	}
 	w.story.verbose = os.Getenv("SIM_TRACE") != ""
 	scheme := apiserver.NewScheme()
-	w.management = apiserver.New(scheme, time.Now, w.managementChanged)
-	w.child = apiserver.New(scheme, time.Now, w.childChanged)
-	w.Management, w.Child = apiserver.NewClient(w.management, &apiserver.Direct{}), apiserver.NewClient(w.child, &apiserver.Direct{})
-	w.capi, w.k0smotron, w.scheduler, w.faults = newClusterAPI(w), newK0smotron(w), newScheduler(w), &faults{w: w}
+	w.management = apiserver.New(scheme, w.managementChanged)
+	w.child = apiserver.New(scheme, w.childChanged)
+	w.Management, w.Child = apiserver.NewClient(w.management, apiserver.Direct()), apiserver.NewClient(w.child, apiserver.Direct())
+	w.capi, w.k0smotron, w.scheduler, w.faults = newClusterAPI(w), newK0smotron(w), newScheduler(w), &faults{w: w, lags: map[string]time.Duration{}}
 	cluster := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{}}}
 	cluster.SetGroupVersionKind(capi.V1Beta2.ClusterKind())
 	cluster.SetNamespace(Namespace)
@@ -128,18 +126,19 @@ func newWorld(t *testing.T, o Options) *World {
 	cluster.SetFinalizers([]string{"cluster.cluster.x-k8s.io"})
 	require.NoError(t, w.Management.Create(t.Context(), cluster))
 	require.NoError(t, w.Child.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system"}}))
-	w.faults.plan()
+	if o.Faults {
+		w.faults.plan()
+	}
 	w.lead()
 	return w
 }
 
 func (w *World) managementChanged(change apiserver.Change) {
-	w.digestOf(change)
 	if event, ok := change.New.(*eventsv1.Event); ok && change.Old == nil {
 		w.eventStored(event)
 		return
 	}
-	for _, r := range w.running() {
+	for _, r := range w.replicas {
 		r.ManagementChanged(change)
 	}
 	name := change.Object().GetName()
@@ -165,14 +164,13 @@ func (w *World) managementChanged(change apiserver.Change) {
 }
 
 func (w *World) childChanged(change apiserver.Change) {
-	w.digestOf(change)
 	name := change.Object().GetName()
 	if pod, ok := change.Object().(*corev1.Pod); ok {
 		w.record(pod.Spec.NodeName, change)
 		w.scheduler.podChanged(change)
 		return
 	}
-	for _, r := range w.running() {
+	for _, r := range w.replicas {
 		r.ChildChanged(change)
 	}
 	switch change.Kind {

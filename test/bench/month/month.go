@@ -13,12 +13,16 @@ import (
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
+// days are four weeks.
+const days = 28
+
 // attentive is how long before something is due no poll is skipped.
 const attentive = 6 * time.Minute
 
 // options are what a month depends on.
 type options struct {
 	sim.Options
+	name           string
 	machines, days int
 	// AfterReclaim and ReturnAfter are those of every ScheduledMachine; empty is the default.
 	AfterReclaim v1alpha1.AfterReclaim
@@ -37,8 +41,26 @@ type month struct {
 	report report
 }
 
+// simulateSeeds runs a month for each of several seeds in parallel, and prints the reports.
+func simulateSeeds(t *testing.T, o options, seeds int) []report {
+	reports := make([]report, seeds)
+	t.Run(o.name, func(t *testing.T) {
+		for i := range reports {
+			seeded := o
+			seeded.Seed += uint64(i)
+			t.Run(fmt.Sprint("seed ", seeded.Seed), func(t *testing.T) {
+				t.Parallel()
+				r := simulate(t, seeded)
+				fmt.Printf("%s%s%sidle and not lent, by phase: %v\n\n", r.Story, header, r.row(t.Name()), r.Unused)
+				reports[i] = r
+			})
+		}
+	})
+	return reports
+}
+
 // simulate runs a month. A rule that is violated fails the test.
-func simulate(t *testing.T, o options) *report {
+func simulate(t *testing.T, o options) report {
 	m := &month{options: o, owners: map[*sim.Host]*owner{}, report: report{Out: map[string]int{}, Unused: map[v1alpha1.Phase]time.Duration{}}}
 	o.Start, o.Observer = sim.Monday().Truncate(24*time.Hour), m
 	var result report
@@ -55,10 +77,10 @@ func simulate(t *testing.T, o options) *report {
 		result.Unused = maps.Clone(result.Unused)
 		m.callBack(result.Out)
 		if o.Trace != "" {
-			fmt.Printf("seed %d\n%s\n\n", o.Seed, w.Story(o.Trace))
+			result.Story = w.Story(o.Trace) + "\n"
 		}
 	})
-	return &result
+	return result
 }
 
 func (m *month) populate() {

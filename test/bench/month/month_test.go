@@ -1,7 +1,9 @@
 package main
 
 import (
+	"regexp"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -10,7 +12,7 @@ import (
 
 func TestMonth_KeepsInvariants(t *testing.T) {
 	t.Parallel()
-	o := options{Options: sim.Options{Seed: 1, Faults: sim.DefaultFaults()}, machines: 5, days: days}
+	o := options{Options: sim.Options{Seed: 1, Faults: true}, machines: 5, days: days}
 	if testing.Short() {
 		o.days = 7
 	}
@@ -22,11 +24,14 @@ func TestMonth_KeepsInvariants(t *testing.T) {
 
 func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
 	t.Parallel()
-	o := options{Options: sim.Options{Seed: 1, Faults: sim.DefaultFaults()}, machines: 3, days: 3}
-	first := simulate(t, o)
-	require.Equal(t, first.Digest, simulate(t, o).Digest)
-	o.Seed = 2
-	require.NotEqual(t, first.Digest, simulate(t, o).Digest)
+	run := func(seed uint64) report {
+		r := simulate(t, options{Options: sim.Options{Seed: seed, Faults: true, Trace: "ws-01"}, machines: 3, days: 3})
+		r.Story = regexp.MustCompile(`.*  log .*\n`).ReplaceAllString(r.Story, "") // goroutines log in any order
+		return r
+	}
+	first := run(1)
+	require.Equal(t, first, run(1))
+	require.NotEqual(t, first.Story, run(2).Story)
 }
 
 func TestIncident_OwnerIsProtectedAndMachineComesBack(t *testing.T) {
@@ -40,4 +45,9 @@ func TestIncident_OwnerIsProtectedAndMachineComesBack(t *testing.T) {
 			t.Logf("beside %s, back after %s, %d joins", o.beside, o.back, o.joins)
 		})
 	}
+}
+
+func TestReport_ShowsSharesAndMeans(t *testing.T) {
+	r := report{Machines: 100, Idle: 400 * time.Hour, Lent: 396 * time.Hour, Harm: 20 * time.Minute, Joins: 1000, Reclaims: 100, Out: map[string]int{"stuck": 25}}
+	require.Equal(t, "| as installed | 99.0 % | 20 | 25 %: stuck | 10.0 | 1.0 |\n", r.row("as installed"))
 }

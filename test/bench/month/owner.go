@@ -50,7 +50,7 @@ func (o *owner) plan() {
 			if o.happens(0.5) {
 				comes = comes.Add(24 * time.Hour) // on Sunday
 			}
-			if o.happens(weekendVisit) || o.m.Faults != (sim.Faults{}) {
+			if o.happens(weekendVisit) || o.m.Faults {
 				o.visit(comes, comes.Add(2*time.Hour))
 			}
 		case time.Sunday:

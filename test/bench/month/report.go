@@ -1,7 +1,11 @@
 package main
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -21,10 +25,21 @@ type report struct {
 	Machines        int
 	Joins, Reclaims int
 	// Out counts the machines that do not come back without an administrator, by cause.
-	Out        map[string]int
-	Violations []sim.Violation
-	// Digest is the same for runs that are the same.
-	Digest uint64
+	Out map[string]int
+	// Story is that of the machine that is traced.
+	Story string
+}
+
+const header = "| | harvest | harm, minutes | out for good | joins per machine | reclaims per machine |\n|---|---|---|---|---|---|\n"
+
+func (r report) row(name string) string {
+	perMachine := func(count int) float64 { return float64(count) / float64(r.Machines) }
+	var out []string
+	for _, cause := range slices.Sorted(maps.Keys(r.Out)) {
+		out = append(out, fmt.Sprintf("%.0f %%: %s", 100*perMachine(r.Out[cause]), cause))
+	}
+	return fmt.Sprintf("| %s | %.1f %% | %.0f | %s | %.1f | %.1f |\n", name, 100*r.Lent.Hours()/r.Idle.Hours(), r.Harm.Minutes(),
+		cmp.Or(strings.Join(out, "; "), "none"), perMachine(r.Joins), perMachine(r.Reclaims))
 }
 
 // Changing books the time since the host's last change. All that it reads was constant since then.
@@ -62,7 +77,7 @@ func (m *month) Changing(h *sim.Host) {
 // close ends the accounts.
 func (m *month) close() {
 	r := &m.report
-	r.Machines, r.Violations, r.Digest = len(m.hosts), m.w.Violations(), m.w.Digest()
+	r.Machines = len(m.hosts)
 	for _, h := range m.hosts {
 		m.Changing(h)
 		r.Joins += h.Joins()

@@ -92,24 +92,3 @@ func awaitLent(w *sim.World, hosts []*sim.Host, limit time.Duration) (took time.
 	}
 	return took
 }
-
-// rushed is what became of machines that were due at the same moment.
-type rushed struct {
-	machines int
-	// alone is how long one machine takes until its Node is Ready, all how long all take until their
-	// pods run.
-	alone, all time.Duration
-}
-
-// budget is the machines' own time, divided by k0smotron's five workers.
-func (r rushed) budget() time.Duration { return r.alone * time.Duration(r.machines) / 5 }
-
-func rush(t *testing.T, machines int) rushed {
-	r := rushed{machines: machines}
-	sim.Run(t, sim.Options{}, func(_ *testing.T, w *sim.World) {
-		first := w.Add("first")
-		r.alone = w.Await("one machine is Active", time.Minute, func() bool { return first.Phase() == v1alpha1.PhaseActive })
-		r.all = awaitLent(w, addHosts(w, machines), r.budget())
-	})
-	return r
-}

@@ -53,10 +53,7 @@ func (s *Server) apply(wanted *unstructured.Unstructured, options *client.ApplyO
 		}
 		return err
 	}
-	next, by := &unstructured.Unstructured{}, applier{current.GetUID(), options.FieldManager}
-	if err := copyInto(next, current); err != nil {
-		return err
-	}
+	next, by := &unstructured.Unstructured{Object: encode(current)}, applier{current.GetUID(), options.FieldManager}
 	renewed, conflicts := s.applied[by].renew(next.Object, wanted)
 	if len(conflicts) > 0 && (options.Force == nil || !*options.Force) {
 		return apierrors.NewApplyConflict(conflicts, "Apply failed with a conflict")

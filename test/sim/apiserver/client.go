@@ -4,19 +4,18 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"strings"
 	"sync"
 
 	policyv1 "k8s.io/api/policy/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 )
 
 // Call describes a call to a Server.
@@ -27,9 +26,8 @@ type Call struct {
 	Key  types.NamespacedName
 	// Subresource is status, eviction or empty.
 	Subresource string
-	// Object is the body of a create or an update, Patch that of a patch.
-	Object client.Object
-	Patch  []byte
+	// Patch is the body of a patch.
+	Patch []byte
 }
 
 // String returns "delete Node" or "patch ScheduledMachine/status", for example.
@@ -42,74 +40,74 @@ func (c Call) Write() bool { return c.Verb != "get" && c.Verb != "list" }
 
 // Transport brings a call to the Server's goroutine and waits for its answer, or for ctx. It may
 // lose the call or its answer.
-type Transport interface {
-	Do(ctx context.Context, call Call, run func() (any, error)) (any, error)
-}
+type Transport func(ctx context.Context, call Call, run func() error) error
 
-// Direct is a Transport without delays and faults. It serves one call at a time.
-type Direct struct{ mu sync.Mutex }
-
-// Do implements Transport.
-func (d *Direct) Do(_ context.Context, _ Call, run func() (any, error)) (any, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return run()
+// Direct returns a Transport without delays and faults. It serves one call at a time.
+func Direct() Transport {
+	var mu sync.Mutex
+	return func(_ context.Context, _ Call, run func() error) error {
+		mu.Lock()
+		defer mu.Unlock()
+		return run()
+	}
 }
 
 // Client is a client.Client whose every call goes to the Server.
 type Client struct {
-	server    *Server
-	transport Transport
+	client.Client // nil: the methods that the product does not call are left out
+	server        *Server
+	transport     Transport
 }
-
-var _ client.Client = &Client{}
 
 // NewClient returns a Client.
 func NewClient(server *Server, transport Transport) *Client {
 	return &Client{server: server, transport: transport}
 }
 
+// do sends a call, and copies its result into object.
 func (c *Client) do(ctx context.Context, call Call, object client.Object, run func(Call) (client.Object, error)) error {
-	kind, err := kindOf(object, c.server.Scheme)
-	if err != nil {
+	call.Kind, call.Key = kindOf(object, c.server.Scheme), cmp.Or(call.Key, client.ObjectKeyFromObject(object))
+	var result client.Object
+	err := c.transport(ctx, call, func() (err error) {
+		result, err = run(call)
 		return err
+	})
+	if err == nil && result != nil {
+		copyInto(object, result)
 	}
-	call.Kind, call.Key = kind, cmp.Or(call.Key, client.ObjectKeyFromObject(object))
-	answer, err := c.transport.Do(ctx, call, func() (any, error) { return run(call) })
-	if err != nil {
-		return err
-	}
-	if result, ok := answer.(client.Object); ok && result != nil {
-		return copyInto(object, result)
-	}
-	return nil
+	return err
+}
+
+// onStored is do for an object that has to exist.
+func (c *Client) onStored(ctx context.Context, call Call, object client.Object, run func(schema.GroupKind, client.Object) (client.Object, error)) error {
+	return c.do(ctx, call, object, func(call Call) (client.Object, error) {
+		if stored := c.server.Tables.Get(call.Kind, call.Key); stored != nil {
+			return run(call.Kind, stored)
+		}
+		return nil, notFound(call.Kind, call.Key.Name)
+	})
 }
 
 // Get implements client.Reader.
 func (c *Client) Get(ctx context.Context, key types.NamespacedName, object client.Object, _ ...client.GetOption) error {
-	return c.do(ctx, Call{Verb: "get", Key: key}, object, func(call Call) (client.Object, error) {
-		found := c.server.Tables.Get(call.Kind, key)
-		if found == nil {
-			return nil, notFound(call.Kind, key.Name)
-		}
-		return found, nil
-	})
+	return c.onStored(ctx, Call{Verb: "get", Key: key}, object, func(_ schema.GroupKind, stored client.Object) (client.Object, error) { return stored, nil })
 }
 
 // List implements client.Reader.
 func (c *Client) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	kind, err := kindOf(list, c.server.Scheme)
-	if err != nil {
-		return err
-	}
+	kind := kindOf(list, c.server.Scheme)
 	if err := selectable(kind, (&client.ListOptions{}).ApplyOptions(opts)); err != nil && !c.server.alone {
 		return err
 	}
-	all, err := c.transport.Do(ctx, Call{Verb: "list", Kind: kind}, func() (any, error) { return c.server.Tables.All(kind), nil })
+	var all []client.Object
+	err := c.transport(ctx, Call{Verb: "list", Kind: kind}, func() error {
+		all = c.server.Tables.All(kind)
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	return fill(list, all.([]client.Object), opts...)
+	return fill(list, all, opts...)
 }
 
 // Create implements client.Writer.
@@ -118,7 +116,7 @@ func (c *Client) Create(ctx context.Context, object client.Object, opts ...clien
 		return nil // there are no schemas to validate against
 	}
 	sent := object.DeepCopyObject().(client.Object)
-	return c.do(ctx, Call{Verb: "create", Object: sent}, object, func(call Call) (client.Object, error) { return c.server.post(call.Kind, sent) })
+	return c.do(ctx, Call{Verb: "create"}, object, func(call Call) (client.Object, error) { return c.server.post(call.Kind, sent) })
 }
 
 // Update implements client.Writer.
@@ -127,8 +125,10 @@ func (c *Client) Update(ctx context.Context, object client.Object, _ ...client.U
 }
 
 func (c *Client) update(ctx context.Context, object client.Object, subresource string) error {
-	sent := object.DeepCopyObject().(client.Object)
-	return c.do(ctx, Call{Verb: "update", Subresource: subresource, Object: sent}, object, func(Call) (client.Object, error) { return c.server.Update(sent, subresource != "") })
+	sent := must(c.server.normalize(object))
+	return c.onStored(ctx, Call{Verb: "update", Subresource: subresource}, object, func(kind schema.GroupKind, stored client.Object) (client.Object, error) {
+		return c.server.update(kind, stored, sent, subresource != "")
+	})
 }
 
 // Delete implements client.Writer.
@@ -146,74 +146,37 @@ func (c *Client) Patch(ctx context.Context, object client.Object, patch client.P
 }
 
 func (c *Client) patch(ctx context.Context, object client.Object, patch client.Patch, subresource string) error {
-	data, err := patch.Data(object)
-	if err != nil {
-		return err
-	}
-	return c.do(ctx, Call{Verb: "patch", Subresource: subresource, Patch: data}, object, func(call Call) (client.Object, error) {
-		return c.server.Patch(call.Kind, call.Key, patch.Type(), data, subresource != "")
+	data := must(patch.Data(object))
+	return c.onStored(ctx, Call{Verb: "patch", Subresource: subresource, Patch: data}, object, func(kind schema.GroupKind, stored client.Object) (client.Object, error) {
+		return c.server.patch(kind, stored, patch.Type(), data, subresource != "")
 	})
 }
 
 // Apply implements client.Writer.
 func (c *Client) Apply(ctx context.Context, configuration runtime.ApplyConfiguration, opts ...client.ApplyOption) error {
-	data, err := json.Marshal(configuration)
-	wanted := &unstructured.Unstructured{}
-	if err := errors.Join(err, wanted.UnmarshalJSON(data)); err != nil {
-		return err
-	}
+	data, wanted := must(json.Marshal(configuration)), &unstructured.Unstructured{}
+	utilruntime.Must(wanted.UnmarshalJSON(data))
 	return c.do(ctx, Call{Verb: "patch", Patch: data}, wanted, func(Call) (client.Object, error) {
 		return nil, c.server.apply(wanted, (&client.ApplyOptions{}).ApplyOptions(opts))
 	})
-}
-
-// DeleteAllOf is not served.
-func (c *Client) DeleteAllOf(context.Context, client.Object, ...client.DeleteAllOfOption) error {
-	return apierrors.NewBadRequest("deletecollection is not served")
 }
 
 // Status implements client.StatusClient.
 func (c *Client) Status() client.SubResourceWriter { return c.SubResource("status") }
 
 // SubResource implements client.SubResourceClientConstructor.
-func (c *Client) SubResource(name string) client.SubResourceClient { return subresource{c, name} }
-
-// Scheme implements client.Client.
-func (c *Client) Scheme() *runtime.Scheme { return c.server.Scheme }
-
-// RESTMapper implements client.Client. There is none.
-func (c *Client) RESTMapper() meta.RESTMapper { return nil }
-
-// GroupVersionKindFor implements client.Client.
-func (c *Client) GroupVersionKindFor(object runtime.Object) (schema.GroupVersionKind, error) {
-	return apiutil.GVKForObject(object, c.server.Scheme)
-}
-
-// IsObjectNamespaced implements client.Client.
-func (c *Client) IsObjectNamespaced(object runtime.Object) (bool, error) {
-	kind, err := kindOf(object, c.server.Scheme)
-	return kind.Kind != "Node" && kind.Kind != "Namespace", err
-}
+func (c *Client) SubResource(name string) client.SubResourceClient { return subresource{nil, c, name} }
 
 // subresource serves status and eviction.
 type subresource struct {
-	client *Client
-	name   string
-}
-
-func (s subresource) Get(context.Context, client.Object, client.Object, ...client.SubResourceGetOption) error {
-	return apierrors.NewBadRequest("reading " + s.name + " is not served")
+	client.SubResourceClient // nil, as in Client
+	client                   *Client
+	name                     string
 }
 
 func (s subresource) Create(ctx context.Context, object, body client.Object, _ ...client.SubResourceCreateOption) error {
-	eviction, ok := body.(*policyv1.Eviction)
-	if !ok {
-		return apierrors.NewBadRequest("creating " + s.name + " is not served")
-	}
-	options := &client.DeleteOptions{}
-	if eviction.DeleteOptions != nil {
-		options.Preconditions, options.GracePeriodSeconds = eviction.DeleteOptions.Preconditions, eviction.DeleteOptions.GracePeriodSeconds
-	}
+	sent := ptr.Deref(body.(*policyv1.Eviction).DeleteOptions, metav1.DeleteOptions{})
+	options := &client.DeleteOptions{Preconditions: sent.Preconditions, GracePeriodSeconds: sent.GracePeriodSeconds}
 	return s.client.do(ctx, Call{Verb: "create", Subresource: s.name}, object, func(call Call) (client.Object, error) {
 		return nil, s.client.server.evict(call.Kind, call.Key, options)
 	})
@@ -225,8 +188,4 @@ func (s subresource) Update(ctx context.Context, object client.Object, _ ...clie
 
 func (s subresource) Patch(ctx context.Context, object client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
 	return s.client.patch(ctx, object, patch, s.name)
-}
-
-func (s subresource) Apply(context.Context, runtime.ApplyConfiguration, ...client.SubResourceApplyOption) error {
-	return apierrors.NewBadRequest("applying " + s.name + " is not served")
 }

@@ -11,11 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
-
-// podGrace is the default of a pod's terminationGracePeriodSeconds.
-const podGrace = 30
 
 // Delete deletes an object. One with finalizers, and a pod with a grace period, is only marked.
 func (s *Server) Delete(kind schema.GroupKind, key types.NamespacedName, options *client.DeleteOptions) error {
@@ -23,12 +21,13 @@ func (s *Server) Delete(kind schema.GroupKind, key types.NamespacedName, options
 	if current == nil {
 		return notFound(kind, key.Name)
 	}
-	if err := s.comparable(kind, current, preconditions(key, options)); err != nil {
+	required := ptr.Deref(options.Preconditions, metav1.Preconditions{})
+	if err := conflict(kind, current, ptr.Deref(required.UID, ""), ptr.Deref(required.ResourceVersion, "")); err != nil {
 		return err
 	}
 	next := current.DeepCopyObject().(client.Object)
 	if next.GetDeletionTimestamp() == nil {
-		next.SetDeletionTimestamp(new(metav1.NewTime(s.now().Truncate(time.Second))))
+		next.SetDeletionTimestamp(new(metav1.NewTime(time.Now().Truncate(time.Second))))
 	}
 	if pod, ok := next.(*corev1.Pod); ok {
 		shorten(pod, options)
@@ -37,30 +36,10 @@ func (s *Server) Delete(kind schema.GroupKind, key types.NamespacedName, options
 	return nil
 }
 
-func preconditions(key types.NamespacedName, options *client.DeleteOptions) client.Object {
-	wanted := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
-	if options.Preconditions == nil {
-		return wanted
-	}
-	if uid := options.Preconditions.UID; uid != nil {
-		wanted.UID = *uid
-	}
-	if version := options.Preconditions.ResourceVersion; version != nil {
-		wanted.ResourceVersion = *version
-	}
-	return wanted
-}
-
 // shorten sets a pod's grace period, which ends at its deletionTimestamp. A later
 // delete may only shorten it.
 func shorten(pod *corev1.Pod, options *client.DeleteOptions) {
-	grace := int64(podGrace)
-	if pod.Spec.TerminationGracePeriodSeconds != nil {
-		grace = *pod.Spec.TerminationGracePeriodSeconds
-	}
-	if options.GracePeriodSeconds != nil {
-		grace = *options.GracePeriodSeconds
-	}
+	grace := ptr.Deref(cmp.Or(options.GracePeriodSeconds, pod.Spec.TerminationGracePeriodSeconds), corev1.DefaultTerminationGracePeriodSeconds)
 	if pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		grace = 0
 	}
@@ -68,12 +47,6 @@ func shorten(pod *corev1.Pod, options *client.DeleteOptions) {
 		pod.DeletionTimestamp.Time = pod.DeletionTimestamp.Add(time.Duration(grace-*cmp.Or(before, new(int64))) * time.Second)
 		pod.DeletionGracePeriodSeconds = &grace
 	}
-}
-
-// waitsForKubelet reports whether an object is a pod whose containers may still run.
-func waitsForKubelet(object client.Object) bool {
-	pod, ok := object.(*corev1.Pod)
-	return ok && pod.DeletionGracePeriodSeconds != nil && *pod.DeletionGracePeriodSeconds > 0
 }
 
 // evict deletes a pod, unless it runs and a budget that selects it allows no disruption.

@@ -10,7 +10,7 @@
 // A Server is used by one goroutine. Clients may be used by many, because their Transport brings
 // each call to that goroutine:
 //
-//	server := apiserver.New(scheme, time.Now, func(change apiserver.Change) { … })
+//	server := apiserver.New(scheme, func(change apiserver.Change) { … })
 //	c := apiserver.NewClient(server, transport)
 //
 // Objects that a Server or a Change returns are shared and must not be changed.

@@ -1,29 +1,37 @@
 package apiserver
 
 import (
-	"fmt"
 	"reflect"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // normalize returns a copy of an object as it comes back from an API server, with times in whole
 // seconds for example.
 func (s *Server) normalize(object client.Object) (client.Object, error) {
+	if typed, err := s.Scheme.New(object.GetObjectKind().GroupVersionKind()); err == nil {
+		return decode(encode(object), typed.(client.Object))
+	}
+	return decode(encode(object), object)
+}
+
+// must is for errors that only a mistake in a test can cause.
+func must[T any](value T, err error) T {
+	utilruntime.Must(err)
+	return value
+}
+
+// encode returns a copy of an object's content.
+func encode(object client.Object) map[string]any {
 	if u, ok := object.(*unstructured.Unstructured); ok {
-		if typed, err := s.Scheme.New(u.GroupVersionKind()); err == nil {
-			return decode(u.Object, typed.(client.Object))
-		}
-		return object.DeepCopyObject().(client.Object), nil
+		return u.DeepCopy().Object
 	}
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
-	if err != nil {
-		return nil, fmt.Errorf("encoding a %T: %w", object, err)
-	}
-	return decode(content, object)
+	return must(runtime.DefaultUnstructuredConverter.ToUnstructured(object))
 }
 
 // decode returns content as an object of the type of like.
@@ -32,10 +40,23 @@ func decode(content map[string]any, like client.Object) (client.Object, error) {
 		return &unstructured.Unstructured{Object: content}, nil
 	}
 	object := reflect.New(reflect.TypeOf(like).Elem()).Interface().(client.Object)
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(content, object); err != nil {
-		return nil, fmt.Errorf("decoding a %T: %w", like, err)
+	return object, runtime.DefaultUnstructuredConverter.FromUnstructured(content, object)
+}
+
+// copyInto makes into a deep copy of an object, which may have another Go type.
+func copyInto(into, from client.Object) {
+	partial, wantsMetadata := into.(*metav1.PartialObjectMetadata)
+	typed, hasMetadata := from.(metav1.ObjectMetaAccessor)
+	switch {
+	case reflect.TypeOf(into) == reflect.TypeOf(from):
+		reflect.ValueOf(into).Elem().Set(reflect.ValueOf(from.DeepCopyObject()).Elem())
+	case wantsMetadata && hasMetadata: // a drain lists pods like this, and converting them is slow
+		typed.GetObjectMeta().(*metav1.ObjectMeta).DeepCopyInto(&partial.ObjectMeta)
+	default:
+		converted := must(decode(encode(from), into))
+		converted.GetObjectKind().SetGroupVersionKind(into.GetObjectKind().GroupVersionKind())
+		copyInto(into, converted)
 	}
-	return object, nil
 }
 
 // field returns the field Spec or Status of an object, or nil when it has none.

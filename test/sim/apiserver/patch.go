@@ -2,10 +2,8 @@ package apiserver
 
 import (
 	"cmp"
-	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
@@ -16,31 +14,22 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
-// Patch merges a patch into an object and returns the object as stored.
-func (s *Server) Patch(kind schema.GroupKind, key types.NamespacedName, how types.PatchType, data []byte, status bool) (client.Object, error) {
-	current := s.Tables.Get(kind, key)
-	if current == nil {
-		return nil, notFound(kind, key.Name)
-	}
+// patch merges a patch into an object and returns the object as stored.
+func (s *Server) patch(kind schema.GroupKind, current client.Object, how types.PatchType, data []byte, status bool) (client.Object, error) {
 	var patch map[string]any
-	if err := utiljson.Unmarshal(data, &patch); err != nil {
-		return nil, apierrors.NewBadRequest(err.Error())
-	}
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(patchable(current, status))
-	if err != nil {
-		return nil, fmt.Errorf("encoding a %T: %w", current, err)
-	}
+	err := utiljson.Unmarshal(data, &patch)
+	content := encode(patchable(current, status))
 	switch {
-	case how == types.StrategicMergePatchType && custom(kind):
-		return nil, apierrors.NewBadRequest("a custom resource takes no strategic merge patch")
-	case how == types.StrategicMergePatchType:
+	case err != nil:
+		return nil, apierrors.NewBadRequest(err.Error())
+	case how == types.StrategicMergePatchType && !custom(kind):
 		if content, err = strategicpatch.StrategicMergeMapPatch(content, patch, current); err != nil {
 			return nil, apierrors.NewBadRequest(err.Error())
 		}
 	case how == types.MergePatchType:
 		merge(content, patch)
 	default:
-		return nil, apierrors.NewBadRequest("patches of type " + string(how) + " are not served")
+		return nil, apierrors.NewBadRequest("patches of type " + string(how) + " are not served for " + kind.Kind)
 	}
 	return s.replace(kind, current, content, status)
 }
@@ -79,10 +68,10 @@ func merge(into, patch map[string]any) {
 	}
 }
 
-// patchable returns a copy of an object. For a patch of the status it saves converting the spec.
-func patchable(object client.Object, status bool) runtime.Object {
+// patchable saves converting the spec for a patch of the status.
+func patchable(object client.Object, status bool) client.Object {
 	if sm, ok := object.(*v1alpha1.ScheduledMachine); ok && status {
 		return &v1alpha1.ScheduledMachine{ObjectMeta: sm.ObjectMeta, Status: sm.Status}
 	}
-	return object.DeepCopyObject()
+	return object
 }

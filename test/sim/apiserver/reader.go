@@ -2,7 +2,6 @@ package apiserver
 
 import (
 	"context"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -29,23 +28,18 @@ type Reader struct {
 
 // Get implements client.Reader.
 func (r Reader) Get(_ context.Context, key types.NamespacedName, into client.Object, _ ...client.GetOption) error {
-	kind, err := kindOf(into, r.Scheme)
-	if err != nil {
-		return err
-	}
+	kind := kindOf(into, r.Scheme)
 	found := r.Tables.Get(kind, key)
 	if found == nil {
 		return notFound(kind, key.Name)
 	}
-	return copyInto(into, found)
+	copyInto(into, found)
+	return nil
 }
 
 // List implements client.Reader.
 func (r Reader) List(_ context.Context, into client.ObjectList, opts ...client.ListOption) error {
-	kind, err := kindOf(into, r.Scheme)
-	if err != nil {
-		return err
-	}
+	kind := kindOf(into, r.Scheme)
 	return fill(into, r.Tables.All(kind), opts...)
 }
 
@@ -65,9 +59,7 @@ func fill(into client.ObjectList, all []client.Object, opts ...client.ListOption
 		default:
 			copied := reflect.New(item).Interface().(client.Object)
 			copied.GetObjectKind().SetGroupVersionKind(itemKind(into))
-			if err := copyInto(copied, object); err != nil {
-				return err
-			}
+			copyInto(copied, object)
 			selected = append(selected, copied)
 		}
 	}
@@ -100,17 +92,14 @@ func fieldsOf(object client.Object) fields.Set {
 	return set
 }
 
-// kindOf returns the kind of an object, or of the items of a list.
-func kindOf(object runtime.Object, scheme *runtime.Scheme) (schema.GroupKind, error) {
-	gvk, err := apiutil.GVKForObject(object, scheme)
-	if err != nil {
-		return schema.GroupKind{}, fmt.Errorf("finding the kind of %T: %w", object, err)
+// kindOf returns the kind of an object, or of the items of a list. It panics on a Go type that the
+// scheme does not have.
+func kindOf(object runtime.Object, scheme *runtime.Scheme) schema.GroupKind {
+	gvk := object.GetObjectKind().GroupVersionKind()
+	if gvk.Empty() {
+		gvk = must(apiutil.GVKForObject(object, scheme))
 	}
-	kind := gvk.GroupKind()
-	if meta.IsListType(object) {
-		kind.Kind = strings.TrimSuffix(kind.Kind, "List")
-	}
-	return kind, nil
+	return schema.GroupKind{Group: gvk.Group, Kind: strings.TrimSuffix(gvk.Kind, "List")}
 }
 
 // itemKind returns the kind of a list's items.
@@ -118,23 +107,6 @@ func itemKind(list client.ObjectList) schema.GroupVersionKind {
 	gvk := list.GetObjectKind().GroupVersionKind()
 	gvk.Kind = strings.TrimSuffix(gvk.Kind, "List")
 	return gvk
-}
-
-// copyInto makes into a deep copy of an object, which may have another Go type.
-func copyInto(into, from client.Object) error {
-	copied := from.DeepCopyObject()
-	if reflect.TypeOf(into) != reflect.TypeOf(from) {
-		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(copied)
-		if err != nil {
-			return fmt.Errorf("encoding a %T: %w", from, err)
-		}
-		if copied, err = decode(content, into); err != nil {
-			return err
-		}
-		copied.GetObjectKind().SetGroupVersionKind(into.GetObjectKind().GroupVersionKind())
-	}
-	reflect.ValueOf(into).Elem().Set(reflect.ValueOf(copied).Elem())
-	return nil
 }
 
 func resourceOf(kind schema.GroupKind) schema.GroupResource {

@@ -15,10 +15,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -31,19 +33,13 @@ type Change struct {
 }
 
 // Object returns the object as it is now, or as it was last.
-func (c Change) Object() client.Object {
-	if c.New != nil {
-		return c.New
-	}
-	return c.Old
-}
+func (c Change) Object() client.Object { return cmp.Or(c.New, c.Old) }
 
 // Server is an API server. Its methods are called from one goroutine.
 type Server struct {
 	Tables Tables
 	Scheme *runtime.Scheme
 
-	now     func() time.Time
 	changed func(Change)
 	version int64
 	// alone is true without a simulation, so without kubelets, caches and a shared clock.
@@ -63,16 +59,13 @@ func NewScheme() *runtime.Scheme {
 }
 
 // New returns an empty Server. It calls changed after every write that had an effect.
-func New(scheme *runtime.Scheme, now func() time.Time, changed func(Change)) *Server {
-	return &Server{Tables: NewTables(), Scheme: scheme, now: now, changed: changed, applied: map[applier]claims{}}
+func New(scheme *runtime.Scheme, changed func(Change)) *Server {
+	return &Server{Tables: Tables{}, Scheme: scheme, changed: changed, applied: map[applier]claims{}}
 }
 
 // Create stores a new object, with its status, and returns it as stored.
 func (s *Server) Create(object client.Object) (client.Object, error) {
-	kind, err := kindOf(object, s.Scheme)
-	if err != nil {
-		return nil, err
-	}
+	kind := kindOf(object, s.Scheme)
 	if object.GetName() == "" {
 		object.SetName(object.GetGenerateName() + strconv.FormatInt(s.version+1, 36))
 	}
@@ -86,7 +79,7 @@ func (s *Server) Create(object client.Object) (client.Object, error) {
 	s.created++
 	created.SetUID(cmp.Or(created.GetUID(), types.UID(fmt.Sprintf("%s-%d", object.GetName(), s.created))))
 	if !s.alone {
-		created.SetCreationTimestamp(metav1.NewTime(s.now().Truncate(time.Second)))
+		created.SetCreationTimestamp(metav1.NewTime(time.Now().Truncate(time.Second)))
 	}
 	if custom(kind) {
 		created.SetGeneration(max(1, created.GetGeneration()))
@@ -94,26 +87,10 @@ func (s *Server) Create(object client.Object) (client.Object, error) {
 	return s.store(kind, nil, created), nil
 }
 
-// Update replaces an object, all but its status, or with status nothing else. It returns the object
+// update replaces an object, all but its status, or with status nothing else. It returns the object
 // as stored.
-func (s *Server) Update(object client.Object, status bool) (client.Object, error) {
-	kind, err := kindOf(object, s.Scheme)
-	if err != nil {
-		return nil, err
-	}
-	current := s.Tables.Get(kind, client.ObjectKeyFromObject(object))
-	if current == nil {
-		return nil, notFound(kind, object.GetName())
-	}
-	wanted, err := s.normalize(object)
-	if err != nil {
-		return nil, err
-	}
-	return s.update(kind, current, wanted, status)
-}
-
 func (s *Server) update(kind schema.GroupKind, current, wanted client.Object, status bool) (client.Object, error) {
-	if err := cmp.Or(s.comparable(kind, current, wanted), validate(kind, current, wanted)); err != nil {
+	if err := cmp.Or(conflict(kind, current, wanted.GetUID(), wanted.GetResourceVersion()), validate(kind, current, wanted)); err != nil {
 		return nil, err
 	}
 	next := wanted
@@ -139,25 +116,24 @@ func (s *Server) Mutate(kind schema.GroupKind, key types.NamespacedName, change 
 	s.store(kind, current, next)
 }
 
-// comparable returns an error when object is of an earlier version or of another UID than what is
-// stored.
-func (s *Server) comparable(kind schema.GroupKind, current, object client.Object) error {
-	if uid := object.GetUID(); uid != "" && uid != current.GetUID() {
-		return apierrors.NewConflict(resourceOf(kind), object.GetName(),
+// conflict returns an error if a UID or a resourceVersion is given, and is not that of current.
+func conflict(kind schema.GroupKind, current client.Object, uid types.UID, version string) error {
+	if uid != "" && uid != current.GetUID() {
+		return apierrors.NewConflict(resourceOf(kind), current.GetName(),
 			fmt.Errorf("precondition failed: UID in precondition: %s, UID in object meta: %s", uid, current.GetUID()))
 	}
-	if version := object.GetResourceVersion(); version != "" && version != current.GetResourceVersion() {
-		return apierrors.NewConflict(resourceOf(kind), object.GetName(), errors.New("the object has been modified"))
+	if version != "" && version != current.GetResourceVersion() {
+		return apierrors.NewConflict(resourceOf(kind), current.GetName(), errors.New("the object has been modified"))
 	}
 	return nil
 }
 
 // store replaces current by next, unless they are equal. An object that is being deleted goes with
-// its last finalizer.
+// its last finalizer, a pod only without a grace period.
 func (s *Server) store(kind schema.GroupKind, current, next client.Object) client.Object {
 	if current != nil {
 		next.SetResourceVersion(current.GetResourceVersion())
-		if equal(current, next) {
+		if equal(field(current, "Status"), field(next, "Status")) && equal(current, next) { // most writes change the status
 			return current
 		}
 		deleted := current.GetDeletionTimestamp() == nil && next.GetDeletionTimestamp() != nil
@@ -167,15 +143,21 @@ func (s *Server) store(kind schema.GroupKind, current, next client.Object) clien
 	}
 	s.version++
 	next.SetResourceVersion(strconv.FormatInt(s.version, 10))
-	if next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0 && (s.alone || !waitsForKubelet(next)) {
-		s.Tables.Remove(kind, client.ObjectKeyFromObject(next))
+	if next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0 && (s.alone || ptr.Deref(next.GetDeletionGracePeriodSeconds(), 0) == 0) {
+		s.Tables.Set(kind, client.ObjectKeyFromObject(next), nil)
 		s.changed(Change{Kind: kind, Old: next})
 		return next
 	}
-	s.Tables.Set(kind, next)
+	s.Tables.Set(kind, client.ObjectKeyFromObject(next), next)
 	s.changed(Change{Kind: kind, Old: current, New: next})
 	return next
 }
 
-// equal tries the cheaper comparison first.
-func equal(a, b any) bool { return reflect.DeepEqual(a, b) || equality.Semantic.DeepEqual(a, b) }
+// equal avoids the slow semantic comparison where it can.
+func equal(a, b any) bool {
+	switch a.(type) {
+	case map[string]any, *unstructured.Unstructured:
+		return reflect.DeepEqual(a, b)
+	}
+	return reflect.DeepEqual(a, b) || equality.Semantic.DeepEqual(a, b)
+}

@@ -2,7 +2,6 @@ package apiserver
 
 import (
 	"context"
-	"time"
 
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/apimachinery/pkg/watch"
@@ -13,7 +12,7 @@ import (
 // with UID and status. Like a manager's client, it can select by the controller's indexes.
 // Deleted pods wait for no kubelet, and a creationTimestamp is only what the test has set.
 func With(objects ...client.Object) *Client {
-	c := NewClient(New(NewScheme(), time.Now, func(Change) {}), &Direct{})
+	c := NewClient(New(NewScheme(), func(Change) {}), Direct())
 	c.server.alone = true
 	c.Put(objects...)
 	return c
@@ -24,7 +23,7 @@ func With(objects ...client.Object) *Client {
 func (c *Client) Put(objects ...client.Object) {
 	for _, object := range objects {
 		utilruntime.Must(c.do(context.Background(), Call{Verb: "update"}, object, func(call Call) (client.Object, error) {
-			c.server.Tables.Remove(call.Kind, call.Key)
+			c.server.Tables.Set(call.Kind, call.Key, nil)
 			return c.server.Create(object)
 		}))
 	}
@@ -33,33 +32,19 @@ func (c *Client) Put(objects ...client.Object) {
 // Writes returns a client that calls around for every write, with the String of its Call. around
 // decides whether to call run, and returns the result.
 func (c *Client) Writes(around func(write string, run func() error) error) *Client {
-	return &Client{server: c.server, transport: writes{c.transport, around}}
-}
-
-type writes struct {
-	next   Transport
-	around func(string, func() error) error
-}
-
-func (w writes) Do(ctx context.Context, call Call, run func() (any, error)) (answer any, err error) {
-	if !call.Write() {
-		return w.next.Do(ctx, call, run)
-	}
-	err = w.around(call.String(), func() (err error) {
-		answer, err = w.next.Do(ctx, call, run)
-		return err
+	return NewClient(c.server, func(ctx context.Context, call Call, run func() error) error {
+		if !call.Write() {
+			return c.transport(ctx, call, run)
+		}
+		return around(call.String(), func() error { return c.transport(ctx, call, run) })
 	})
-	return answer, err
 }
 
 // Watch implements client.WithWatch. It reports the Changes from now on, and buffers 100 of them.
 func (c *Client) Watch(ctx context.Context, list client.ObjectList, opts ...client.ListOption) (watch.Interface, error) {
-	kind, err := kindOf(list, c.server.Scheme)
-	if err != nil {
-		return nil, err
-	}
+	kind := kindOf(list, c.server.Scheme)
 	watcher, options := watch.NewRaceFreeFake(), (&client.ListOptions{}).ApplyOptions(opts)
-	_, err = c.transport.Do(ctx, Call{Verb: "list", Kind: kind}, func() (any, error) {
+	return watcher, c.transport(ctx, Call{Verb: "list", Kind: kind}, func() error {
 		others := c.server.changed
 		c.server.changed = func(change Change) {
 			switch {
@@ -73,7 +58,6 @@ func (c *Client) Watch(ctx context.Context, list client.ObjectList, opts ...clie
 			}
 			others(change)
 		}
-		return nil, nil
+		return nil
 	})
-	return watcher, err
 }

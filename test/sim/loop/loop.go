@@ -9,8 +9,8 @@ package loop
 
 import (
 	"cmp"
-	"container/heap"
 	"slices"
+	"sort"
 	"sync"
 	"testing/synctest"
 	"time"
@@ -27,13 +27,18 @@ type Queue interface {
 // Loop runs events in the order of their times, and those of the same time in the order in which
 // they were added.
 type Loop struct {
-	events events
-	added  uint64
+	// events are sorted with the next one last, because most new ones are due soon.
+	events []event
 	queues []Queue
 
 	mu        sync.Mutex
 	submitted []submission
 	wake      chan struct{}
+}
+
+type event struct {
+	due time.Time
+	run func()
 }
 
 type submission struct {
@@ -44,17 +49,14 @@ type submission struct {
 // New returns a Loop. It is called in a synctest bubble.
 func New() *Loop { return &Loop{wake: make(chan struct{}, 1)} }
 
-// Now returns the virtual time.
-func (l *Loop) Now() time.Time { return time.Now() }
-
 // At adds an event. Only events may call it.
 func (l *Loop) At(due time.Time, run func()) {
-	l.added++
-	heap.Push(&l.events, event{due, l.added, run})
+	at := sort.Search(len(l.events), func(i int) bool { return !l.events[i].due.After(due) })
+	l.events = slices.Insert(l.events, at, event{due, run})
 }
 
 // After adds an event that is due after d.
-func (l *Loop) After(d time.Duration, run func()) { l.At(l.Now().Add(d), run) }
+func (l *Loop) After(d time.Duration, run func()) { l.At(time.Now().Add(d), run) }
 
 // AddQueue adds a source of work. Of several queues with work that is due, the first is served
 // first.
@@ -98,7 +100,7 @@ func (l *Loop) RunUntil(end time.Time, done func() bool) bool {
 			return true
 		}
 		due, run := l.next(end)
-		now := l.Now()
+		now := time.Now()
 		switch {
 		case !due.After(now) && run == nil:
 			return false
@@ -139,34 +141,12 @@ func (l *Loop) next(end time.Time) (time.Time, func()) {
 			due, run = at, q.Run
 		}
 	}
-	if len(l.events) > 0 && l.events[0].due.Before(due) {
-		due, run = l.events[0].due, func() { heap.Pop(&l.events).(event).run() }
+	if last := len(l.events) - 1; last >= 0 && l.events[last].due.Before(due) {
+		e := l.events[last]
+		return e.due, func() {
+			l.events = l.events[:last]
+			e.run()
+		}
 	}
 	return due, run
-}
-
-type event struct {
-	due   time.Time
-	added uint64
-	run   func()
-}
-
-type events []event
-
-func (e events) Len() int { return len(e) }
-func (e events) Less(i, j int) bool {
-	if !e[i].due.Equal(e[j].due) {
-		return e[i].due.Before(e[j].due)
-	}
-	return e[i].added < e[j].added
-}
-func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
-func (e *events) Push(x any)   { *e = append(*e, x.(event)) }
-
-func (e *events) Pop() any {
-	last := len(*e) - 1
-	popped := (*e)[last]
-	(*e)[last] = event{}
-	*e = (*e)[:last]
-	return popped
 }

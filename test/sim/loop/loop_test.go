@@ -1,7 +1,6 @@
 package loop_test
 
 import (
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,7 +10,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/sim/loop"
 )
 
-func TestLoop_RunsEventsInOrderOfTime(t *testing.T) {
+func TestLoop_OrdersEventsByTimeAndSubmissionsByKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, start := loop.New(), time.Now()
 		var order []string
@@ -23,39 +22,10 @@ func TestLoop_RunsEventsInOrderOfTime(t *testing.T) {
 		})
 		l.After(time.Second, note("same"))
 		l.After(24*time.Hour, note("never"))
-		l.Run(start.Add(2 * time.Hour))
-		require.Equal(t, []string{"second 1s", "same 1s", "two 2s", "hour 1h0m0s"}, order)
-	})
-}
-
-func TestLoop_OrdersConcurrentSubmissions(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := loop.New()
-		var order []string
-		for _, key := range strings.Split("d b a c", " ") {
-			go func() {
-				time.Sleep(time.Minute) //nolint:forbidigo // virtual time
-				l.Submit(key, func() { order = append(order, key) })
-			}()
+		for _, key := range []string{"d", "b", "a", "c"} {
+			time.AfterFunc(time.Minute, func() { l.Submit(key, func() { l.After(time.Second, note(key)) }) })
 		}
-		l.Run(time.Now().Add(time.Hour))
-		require.Equal(t, []string{"a", "b", "c", "d"}, order)
-	})
-}
-
-func TestLoop_ServesASubmissionBeforeALaterEvent(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l, start := loop.New(), time.Now()
-		var answered time.Duration
-		go func() {
-			answer := make(chan struct{})
-			time.Sleep(time.Second) //nolint:forbidigo // virtual time
-			l.Submit("call", func() { l.After(time.Millisecond, func() { close(answer) }) })
-			<-answer
-			answered = time.Since(start)
-		}()
-		l.After(time.Hour, func() {})
 		l.Run(start.Add(2 * time.Hour))
-		require.Equal(t, time.Second+time.Millisecond, answered)
+		require.Equal(t, []string{"second 1s", "same 1s", "two 2s", "a 1m1s", "b 1m1s", "c 1m1s", "d 1m1s", "hour 1h0m0s"}, order)
 	})
 }

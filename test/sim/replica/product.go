@@ -1,8 +1,9 @@
 package replica
 
 import (
-	"cmp"
 	"time"
+
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -11,47 +12,44 @@ import (
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/controller/setup"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
 // Flags are the controller's options. Zero values are the defaults.
 type Flags struct {
 	SuspendEject, LateCordon bool
 	AssumeHostOffAfter       time.Duration
-	// NoProbes is --probe-hosts=false.
-	NoProbes    bool
-	MaxJoins    int
-	PodKillWait time.Duration
 }
 
-// podKillWait is the default of --pod-kill-wait.
-const podKillWait = 10 * time.Second
+// The defaults of --pod-kill-wait and --max-joins.
+const podKillWait, maxJoins = 10 * time.Second, 4
 
-// maxJoins is the default of --max-joins.
-const maxJoins = 4
+// Plant puts a fault into the reconcilers before they start.
+type Plant func(*emergency.Reconciler, *scheduledmachine.Reconciler)
 
-// Product returns the product's controllers, as its manager builds them. The one that connects
+// product returns the product's controllers, as its manager builds them. The one that connects
 // child clusters is simulated by Connect and Disconnect.
-func Product(e Environment) ([]setup.Controller, error) {
-	counted, err := metrics.New(e.Registry, e.Now)
-	if err != nil {
-		return nil, err
-	}
-	if e.Flags.NoProbes {
-		e.Probe = nil
-	}
-	hosts := hostprobe.Hosts{Live: e.Live, Probe: e.Probe, Kubelet: e.Probe, AssumeOffAfter: e.Flags.AssumeHostOffAfter}
+func (r *Replica) product() []setup.Controller {
+	counted, err := metrics.New(r.Registry, time.Now)
+	utilruntime.Must(err)
+	live := apiserver.NewClient(r.Management, r.Transport(r, r.Management))
+	cached := cachedClient{live, r.management.Reader}
+	hosts := hostprobe.Hosts{Live: live, Probe: r.Probe, Kubelet: r.Probe, AssumeOffAfter: r.Flags.AssumeHostOffAfter}
 	removal := &emergency.Reconciler{
-		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2,
-		Events: e.Events, Now: e.Now, PodKillWait: cmp.Or(e.Flags.PodKillWait, podKillWait), Instance: "simulated", Metrics: counted, Hosts: hosts,
-		Suspended: e.Flags.SuspendEject,
+		Client: cached, Live: live, Children: r.children.Cache, Version: capi.V1Beta2,
+		Events: r.Events, Now: time.Now, PodKillWait: podKillWait, Instance: "simulated", Metrics: counted, Hosts: hosts,
+		Suspended: r.Flags.SuspendEject,
 	}
 	ordinary := &scheduledmachine.Reconciler{
-		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2, Events: e.Events, Now: e.Now, Metrics: counted,
-		Hosts: hosts, Joins: scheduledmachine.Joins{Limit: cmp.Or(e.Flags.MaxJoins, maxJoins)}, DrainRules: true, LateCordon: e.Flags.LateCordon,
+		Client: cached, Live: live, Children: r.children.Cache, Version: capi.V1Beta2, Events: r.Events, Now: time.Now, Metrics: counted,
+		Hosts: hosts, Joins: scheduledmachine.Joins{Limit: maxJoins}, DrainRules: true, LateCordon: r.Flags.LateCordon,
 	}
 	agents := &agentconfig.Reconciler{
-		Client: e.Client, Live: e.Live, Children: e.Children, Version: capi.V1Beta2,
-		Management: "management", Events: e.Events, Wrap: counted.Reconciler,
+		Client: cached, Live: live, Children: r.children.Cache, Version: capi.V1Beta2,
+		Management: "management", Events: r.Events, Wrap: counted.Reconciler,
 	}
-	return []setup.Controller{removal.Controller(), removal.NodesController(), ordinary.Controller(), agents.Controller()}, nil
+	if r.Plant != nil {
+		r.Plant(removal, ordinary)
+	}
+	return []setup.Controller{removal.Controller(), removal.NodesController(), ordinary.Controller(), agents.Controller()}
 }

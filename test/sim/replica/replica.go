@@ -1,16 +1,21 @@
+// Package replica runs one process of the controller in virtual time: the product's reconcilers in
+// controller-runtime's own controllers, with their predicates, handlers, workers and back-off. What
+// the manager adds is simulated: work queues, and informer caches that lag behind the API server.
 package replica
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -24,8 +29,11 @@ import (
 // Options are what a Replica runs on.
 type Options struct {
 	Loop              *loop.Loop
-	Network           Network
 	Management, Child *apiserver.Server
+	// Transport returns what carries the calls to a server.
+	Transport func(*Replica, *apiserver.Server) apiserver.Transport
+	// Lag returns how long a watch event takes.
+	Lag func(apiserver.Change) time.Duration
 	// ChildKey is how ScheduledMachines name the child cluster.
 	ChildKey childcluster.ClusterKey
 	// Probe reports whether a host's SSH server answers.
@@ -33,41 +41,18 @@ type Options struct {
 	// Still reports whether polls of a machine would find nothing new until Resume is called. They
 	// are skipped then.
 	Still func(name string) bool
-	// Log returns the logger of a reconcile; nil discards.
+	// Log returns the logger of a reconcile.
 	Log    func(request string) logr.Logger
 	Events events.EventRecorder
 	Flags  Flags
-	// Build returns the controllers to run. Nil means the product's.
-	Build func(Environment) ([]setup.Controller, error)
-}
-
-// Environment is what the manager gives to reconcilers.
-type Environment struct {
-	// Client reads from the informer cache and writes to the API server; Live also reads from
-	// there.
-	Client   client.Client
-	Live     client.Reader
-	Children *childcluster.Cache
-	Events   events.EventRecorder
-	Registry *prometheus.Registry
-	Flags    Flags
-	// Now is the clock.
-	Now func() time.Time
-	// Probe reports whether a host's SSH server answers.
-	Probe func(ctx context.Context, address string) bool
+	Plant  Plant // optional
 }
 
 // Replica is one process of the controller. Its methods are called by the loop.
 type Replica struct {
+	Options
 	// Registry has its metrics.
 	Registry *prometheus.Registry
-
-	loop        *loop.Loop
-	network     Network
-	childServer *apiserver.Server
-	childKey    childcluster.ClusterKey
-	log         func(string) logr.Logger
-	still       func(string) bool
 
 	management *informers
 	child      *informers // nil while disconnected
@@ -80,165 +65,118 @@ type Replica struct {
 	frozen time.Time
 }
 
-// cachedClient reads from memory, as a manager's client does.
-type cachedClient struct {
-	client.Client
-	memory apiserver.Reader
-}
-
-func (c cachedClient) Get(ctx context.Context, key types.NamespacedName, into client.Object, opts ...client.GetOption) error {
-	return c.memory.Get(ctx, key, into, opts...)
-}
-
-func (c cachedClient) List(ctx context.Context, into client.ObjectList, opts ...client.ListOption) error {
-	return c.memory.List(ctx, into, opts...)
-}
-
 // Start starts a process that leads from now on.
-func Start(o Options) (*Replica, error) {
-	r := &Replica{
-		loop: o.Loop, network: o.Network, childServer: o.Child, childKey: o.ChildKey, log: o.Log, still: o.Still, children: childcluster.NewFake(),
-		Registry: prometheus.NewRegistry(),
-	}
-	r.management = r.newInformers(o.Management, func(change apiserver.Change) { r.managementChanged(change, false) })
-	live := apiserver.NewClient(o.Management, transport{r, o.Management})
-	build := o.Build
-	if build == nil {
-		build = Product
-	}
-	controllers, err := build(Environment{
-		Client:   cachedClient{live, apiserver.Reader{Tables: r.management.memory, Scheme: o.Management.Scheme}},
-		Live:     live,
-		Children: r.children.Cache,
-		Now:      time.Now,
-		Probe:    o.Probe,
-		Events:   o.Events,
-		Registry: r.Registry,
-		Flags:    o.Flags,
-	})
-	if err != nil {
-		return nil, err
-	}
+func Start(o Options) *Replica {
 	ctx, cancel := context.WithCancel(context.Background())
-	r.cancel = cancel
-	for _, c := range controllers {
-		if err := r.run(ctx, c, o.Management); err != nil {
-			return nil, fmt.Errorf("starting the controller %s: %w", c.Name, err)
+	r := &Replica{Options: o, Registry: prometheus.NewRegistry(), children: childcluster.NewFake(), cancel: cancel}
+	r.management = r.newInformers(o.Management, func(change apiserver.Change) {
+		for _, w := range r.watches {
+			w.handle(ctx, change, false)
 		}
+	})
+	for _, c := range r.product() {
+		r.run(ctx, c)
 	}
-	r.loop.After(0, r.begin)
-	return r, nil
+	r.Loop.After(0, func() {
+		for _, w := range r.watches {
+			for _, object := range r.management.Tables.All(w.kind) {
+				w.handle(ctx, apiserver.Change{Kind: w.kind, New: object}, true)
+			}
+		}
+	})
+	return r
 }
 
 // run starts a controller. Its workers wait until the loop hands out items.
-func (r *Replica) run(ctx context.Context, c setup.Controller, management *apiserver.Server) error {
-	running, err := controller.NewTypedUnmanaged(c.Name, r.options(c))
-	if err != nil {
-		return err
-	}
-	sources := c.Sources
-	for _, w := range c.Watches {
-		gvk, err := apiutil.GVKForObject(w.Object, management.Scheme)
-		if err != nil {
-			return err
-		}
-		added := &watch{Watch: w, kind: gvk.GroupKind()}
-		r.watches = append(r.watches, added)
-		sources = append(sources, added.source())
-	}
-	for _, s := range sources {
-		if err := running.Watch(s); err != nil {
-			return err
-		}
-	}
-	go func() { _ = running.Start(ctx) }() // it has no error of its own after the start
-	return nil
-}
-
-// options are the controller's own, with the loop's queue.
-func (r *Replica) options(c setup.Controller) controller.Options {
+func (r *Replica) run(ctx context.Context, c setup.Controller) {
+	q := &queue{replica: r, done: make(chan struct{}), taken: map[reconcile.Request]bool{}}
+	r.queues = append(r.queues, q)
+	r.Loop.Submit(c.Name, func() { r.Loop.AddQueue(q) })
 	options := c.Options
-	options.Reconciler = c.Reconciler
-	options.SkipNameValidation = new(true)
-	options.RecoverPanic = new(false)
+	options.Reconciler, options.SkipNameValidation, options.RecoverPanic = c.Reconciler, new(true), new(false)
 	options.LogConstructor = func(request *reconcile.Request) logr.Logger {
-		if r.log == nil || request == nil {
+		if request == nil {
 			return logr.Discard()
 		}
-		return r.log(request.Name)
+		return r.Log(request.Name)
 	}
 	options.NewQueue = func(_ string, limiter workqueue.TypedRateLimiter[reconcile.Request]) workqueue.TypedRateLimitingInterface[reconcile.Request] {
-		q := newQueue(limiter, r)
-		r.loop.Submit(c.Name, func() { r.addQueue(q) })
+		q.limiter = limiter
 		return q
 	}
-	return options
+	running, err := controller.NewTypedUnmanaged(c.Name, options)
+	utilruntime.Must(err)
+	for _, w := range c.Watches {
+		gvk, err := apiutil.GVKForObject(w.Object, r.Management.Scheme)
+		utilruntime.Must(err)
+		r.watches = append(r.watches, &watch{w, gvk.GroupKind(), q})
+	}
+	for _, s := range c.Sources {
+		utilruntime.Must(running.Watch(s))
+	}
+	go func() { _ = running.Start(ctx) }() // it has no error of its own after the start
 }
 
-func (r *Replica) addQueue(q *queue) {
-	if r.dead {
+// Connect connects the child cluster, as the controller childcluster does when it answers.
+func (r *Replica) Connect() {
+	if r.dead || r.child != nil {
 		return
 	}
-	r.queues = append(r.queues, q)
-	r.loop.AddQueue(q)
-}
-
-// begin passes all existing objects to the controllers.
-func (r *Replica) begin() {
-	for _, w := range r.watches {
-		for _, object := range r.management.memory.All(w.kind) {
-			w.handle(apiserver.Change{Kind: w.kind, New: object}, true)
+	r.child = r.newInformers(r.Child, func(change apiserver.Change) {
+		switch change.Kind.Kind {
+		case "Node":
+			old, _ := change.Old.(*corev1.Node)
+			node, _ := change.New.(*corev1.Node)
+			r.children.NodeChanged(r.ChildKey, old, node)
+		case "ConfigMap", "Namespace":
+			r.children.PlacedChanged(r.ChildKey)
 		}
+	})
+	r.children.Connect(r.ChildKey, childcluster.FakeReader(r.child), apiserver.NewClient(r.Child, r.Transport(r, r.Child)))
+	for _, node := range r.child.Tables.All(schema.GroupKind{Kind: "Node"}) {
+		r.children.NodeChanged(r.ChildKey, nil, node.(*corev1.Node))
 	}
 }
 
-func (r *Replica) managementChanged(change apiserver.Change, initial bool) {
-	for _, w := range r.watches {
-		w.handle(change, initial)
+// Disconnect loses the child cluster, as the controller childcluster does when a probe fails.
+func (r *Replica) Disconnect() {
+	if r.child != nil {
+		r.child.closed, r.child = true, nil
 	}
+	r.children.Lose(r.ChildKey, errors.New("listing the child cluster's Nodes: no answer"))
 }
 
 // ManagementChanged passes a write to the watches of the process.
 func (r *Replica) ManagementChanged(change apiserver.Change) { r.management.observe(change) }
 
 // ChildChanged is ManagementChanged for the child cluster.
-func (r *Replica) ChildChanged(change apiserver.Change) {
-	if r.child != nil {
-		r.child.observe(change)
-	}
-}
+func (r *Replica) ChildChanged(change apiserver.Change) { r.child.observe(change) }
 
 // Kill ends the process at once.
 func (r *Replica) Kill() {
-	if r.dead {
-		return
-	}
 	r.dead = true
 	r.cancel()
 	for _, q := range r.queues {
-		r.loop.RemoveQueue(q)
+		r.Loop.RemoveQueue(q)
 	}
 }
 
 // Resume ends the time in which polls of a machine's host are skipped.
 func (r *Replica) Resume(name types.NamespacedName) {
 	for _, q := range r.queues {
-		q.resume(name)
+		q.resume(reconcile.Request{NamespacedName: name})
 	}
 }
 
 // Freeze pauses the process. Whatever arrives meanwhile it learns afterwards.
-func (r *Replica) Freeze(until time.Time) {
-	r.frozen = until
-	r.loop.At(until, r.loop.Wake)
-}
+func (r *Replica) Freeze(until time.Time) { r.frozen = until }
 
-// thaw returns the time after d, or when the process runs again.
-func (r *Replica) thaw(d time.Duration) time.Time {
-	if due := r.loop.Now().Add(d); due.After(r.frozen) {
-		return due
+// Runs returns the first moment from a time on at which the process is not frozen.
+func (r *Replica) Runs(from time.Time) time.Time {
+	if from.Before(r.frozen) {
+		return r.frozen
 	}
-	return r.frozen
+	return from
 }
 
 // Dead reports whether the process was killed.
