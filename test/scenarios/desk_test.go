@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -26,6 +28,14 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
+
+// role is the controller's ClusterRole.
+var role = manifest[rbacv1.ClusterRole]("deploy/controller/rbac/role.yaml")
+
+func TestMain(m *testing.M) {
+	runtime.GOMAXPROCS(1) // the goroutines of a world take turns, so a second thread only costs wake-ups
+	m.Run()
+}
 
 // desk is a host in its world, with the steps that scenarios share. Each wait lasts a minute.
 type desk struct {
@@ -52,6 +62,13 @@ func withLent(t *testing.T, spec string, scenario func(*testing.T, desk)) {
 	})
 }
 
+// each runs each case like withDesk, in a world of its own.
+func each[Name comparable, Case any](t *testing.T, cases map[Name]Case, scenario func(*testing.T, desk, Name, Case)) {
+	for name, c := range cases {
+		t.Run(fmt.Sprint(name), func(t *testing.T) { withDesk(t, func(t *testing.T, d desk) { scenario(t, d, name, c) }) })
+	}
+}
+
 // eachLent runs each case like withLent, in a world of its own.
 func eachLent[Case any](t *testing.T, spec string, cases map[string]Case, scenario func(*testing.T, desk, Case)) {
 	for name, c := range cases {
@@ -61,21 +78,20 @@ func eachLent[Case any](t *testing.T, spec string, cases map[string]Case, scenar
 
 // enforceRole fails the test at a request that the controller's ClusterRole does not allow.
 func enforceRole(t *testing.T, w *sim.World) {
-	role := &rbacv1.ClusterRole{}
-	readManifest(t, "deploy/controller/rbac/role.yaml", role)
 	w.Intercept(func(r sim.Request) sim.Answer {
 		resource := strings.TrimSuffix(strings.ToLower(r.Kind.Kind)+"s/"+r.Subresource, "/")
 		assert.True(t, r.Child || slices.ContainsFunc(role.Rules, func(rule rbacv1.PolicyRule) bool {
-			return slices.Contains(rule.APIGroups, r.Kind.Group) && slices.Contains(rule.Resources, resource) && slices.Contains(rule.Verbs, r.Verb)
+			return slices.Contains(rule.APIGroups, r.Kind.Group) && (rule.Resources[0] == "*" || slices.Contains(rule.Resources, resource)) && slices.Contains(rule.Verbs, r.Verb)
 		}), "the ClusterRole forbids %s", r)
 		return sim.Answer{}
 	})
 }
 
-func readManifest(t *testing.T, path string, into any) {
+func manifest[T any](path string) *T {
+	object := new(T)
 	data, err := os.ReadFile("../../" + path)
-	require.NoError(t, err)
-	require.NoError(t, yaml.UnmarshalStrict(data, into))
+	utilruntime.Must(errors.Join(err, yaml.UnmarshalStrict(data, object)))
+	return object
 }
 
 // Members of a spec.
@@ -155,14 +171,18 @@ func (d desk) beginDrain() {
 	d.awaitCondition("ShuttingDown=True/Draining", "pods left: 3")
 }
 
-// forbid refuses the controller's requests of one kind, such as "delete Node".
-func (d desk) forbid(request string) (allow func()) {
-	return d.w.Intercept(func(r sim.Request) (a sim.Answer) {
+// answer decides what becomes of the controller's requests of one kind, such as "delete Node".
+func (d desk) answer(request string, answer sim.Answer) (stop func()) {
+	return d.w.Intercept(func(r sim.Request) sim.Answer {
 		if r.String() == request {
-			a.Refuse = apierrors.NewForbidden(schema.GroupResource{}, r.Key.Name, errors.New("denied by a policy"))
+			return answer
 		}
-		return a
+		return sim.Answer{}
 	})
+}
+
+func (d desk) forbid(request string) (allow func()) {
+	return d.answer(request, sim.Answer{Refuse: apierrors.NewForbidden(schema.GroupResource{}, d.Name, errors.New("denied by a policy"))})
 }
 
 func (d desk) nodeGone() bool { return d.Node() == nil }

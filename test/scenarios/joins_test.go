@@ -33,10 +33,10 @@ func TestAddress_HasOneMachineAtATime(t *testing.T) {
 }
 
 func TestAddress_StaysWithItsOwnerAfterAReclaim(t *testing.T) {
-	sim.Run(t, sim.Options{}, func(_ *testing.T, w *sim.World) {
-		h, twin := w.Lent("ws-1"), w.Add("twin", sim.Address("ws-1"))
-		h.Start(sim.Program)
-		w.Always("there is no second Machine", time.Hour, func() bool { return twin.Joins() == 0 })
+	withLent(t, "", func(_ *testing.T, d desk) {
+		twin := d.w.Add("twin", sim.Address("ws-1"))
+		d.Start(sim.Program)
+		d.w.Always("there is no second Machine", time.Hour, func() bool { return twin.Joins() == 0 })
 	})
 }
 
@@ -65,27 +65,23 @@ func TestAddress_KeepsTenantsApart(t *testing.T) {
 }
 
 func TestAddress_IsNotBlockedByATenantThatWasNeverOnTheHost(t *testing.T) {
-	for name, spec := range map[string]string{
+	each(t, map[string]string{
 		"a Job that does nothing": `{"address":"ws-1","provisionJob":{"sshCommand":"true"}}`,
 		"changed after the join":  `{"address":"own"}`,
-	} {
-		t.Run(name, func(t *testing.T) {
-			withDesk(t, func(t *testing.T, d desk) {
-				other := sim.NewScheduledMachine(d.other("own").Name)
-				other.Namespace, other.Spec.InfrastructureSpec.Spec.Raw = "team-b", []byte(spec)
-				addCluster(t, d.w, other.Namespace)
-				require.NoError(t, d.w.Management.Create(t.Context(), other))
-				d.w.Pass(time.Minute)
-				remote, err := capi.InfrastructureOf(other, nil)
-				require.NoError(t, err)
-				provisioned := client.RawPatch(types.MergePatchType, []byte(`{"status":{"initialization":{"infrastructureProvisioned":true}}}`))
-				require.NoError(t, d.w.Management.Status().Patch(t.Context(), capi.Machine(other, capi.V1Beta2), provisioned))
-				d.patch(d.w.Management, remote, `{"spec":{"address":"ws-1"}}`)
-				d.patch(d.w.Management, other, `{"spec":{"infrastructureSpec":{"spec":{"address":"ws-1"}}}}`)
-				d.add("").AwaitLent(10 * time.Minute)
-			})
-		})
-	}
+	}, func(t *testing.T, d desk, _ string, spec string) {
+		other := sim.NewScheduledMachine(d.other("own").Name)
+		other.Namespace, other.Spec.InfrastructureSpec.Spec.Raw = "team-b", []byte(spec)
+		addCluster(t, d.w, other.Namespace)
+		require.NoError(t, d.w.Management.Create(t.Context(), other))
+		d.w.Pass(time.Minute)
+		remote, err := capi.InfrastructureOf(other, nil)
+		require.NoError(t, err)
+		provisioned := client.RawPatch(types.MergePatchType, []byte(`{"status":{"initialization":{"infrastructureProvisioned":true}}}`))
+		require.NoError(t, d.w.Management.Status().Patch(t.Context(), capi.Machine(other, capi.V1Beta2), provisioned))
+		d.patch(d.w.Management, remote, `{"spec":{"address":"ws-1"}}`)
+		d.patch(d.w.Management, other, `{"spec":{"infrastructureSpec":{"spec":{"address":"ws-1"}}}}`)
+		d.add("").AwaitLent(10 * time.Minute)
+	})
 }
 
 var rushSize = flag.Int("rush", 40, "number of machines in TestRush")

@@ -107,9 +107,9 @@ func TestNodeIdentity_NodeClaimedTwiceIsKept(t *testing.T) {
 		second := d.other("ws-2").add(specHostname + "," + specNoAgent)
 		second.AwaitLent(2 * time.Minute)
 		second.setNodeRef(d.Hostname)
-		for _, each := range []desk{d, second} {
-			each.awaitCondition("NodeIdentityMismatch=True/"+v1alpha1.ReasonNodeNotOurs, "")
-			each.spec(specTainted)
+		for _, claimant := range []desk{d, second} {
+			claimant.awaitCondition("NodeIdentityMismatch=True/"+v1alpha1.ReasonNodeNotOurs, "")
+			claimant.spec(specTainted)
 		}
 		d.awaitTaints()
 		second.setNodeRef(second.Hostname)

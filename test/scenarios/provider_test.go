@@ -26,87 +26,79 @@ func followsProvider(kind string) sim.Edit {
 }
 
 // setProvider replaces the provider "fleet". Without content it deletes it.
-func setProvider(t *testing.T, w *sim.World, kind, content string) {
-	t.Helper()
+func (d desk) setProvider(kind, content string) {
+	d.t.Helper()
 	provider := &unstructured.Unstructured{}
-	require.NoError(t, yaml.Unmarshal([]byte("{apiVersion: "+spotschedule.Group+"/v1alpha1, kind: "+kind+
+	require.NoError(d.t, yaml.Unmarshal([]byte("{apiVersion: "+spotschedule.Group+"/v1alpha1, kind: "+kind+
 		", metadata: {name: fleet, namespace: "+sim.Namespace+"}, "+content+"}"), provider))
-	require.NoError(t, client.IgnoreNotFound(w.Management.Delete(t.Context(), provider.DeepCopy())))
+	require.NoError(d.t, client.IgnoreNotFound(d.w.Management.Delete(d.t.Context(), provider.DeepCopy())))
 	if status := provider.Object["status"]; content != "" {
-		require.NoError(t, w.Management.Create(t.Context(), provider))
+		require.NoError(d.t, d.w.Management.Create(d.t.Context(), provider))
 		provider.Object["status"] = status
-		require.NoError(t, w.Management.Status().Update(t.Context(), provider))
+		require.NoError(d.t, d.w.Management.Status().Update(d.t.Context(), provider))
 	}
 }
 
 func TestProvider_LastAnswerCounts(t *testing.T) {
-	for reason, tt := range map[string]struct {
+	type row struct {
 		content string
 		refusal error
-	}{
+	}
+	each(t, map[string]row{
 		v1alpha1.ReasonProviderNotFound:        {},
 		v1alpha1.ReasonStatusActiveMissing:     {content: "status: {active: 'false'}"},
 		v1alpha1.ReasonProviderNotReady:        {content: "status: {active: false, conditions: [{type: Ready, status: Unknown}]}"},
 		v1alpha1.ReasonProviderCRDNotInstalled: {refusal: &meta.NoKindMatchError{}},
 		v1alpha1.ReasonProviderForbidden:       {refusal: apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("an earlier role"))},
 		v1alpha1.ReasonResolved:                {refusal: apierrors.NewServiceUnavailable("an error of the API server is no answer")},
-	} {
-		t.Run(reason, func(t *testing.T) {
-			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-				setProvider(t, w, "Price", "status: {active: true}")
-				lent := w.Lent("ws-1", followsProvider("Price"))
+	}, func(t *testing.T, d desk, reason string, tt row) {
+		d.setProvider("Price", "status: {active: true}")
+		d.w.Lent(d.Name, followsProvider("Price"))
 
-				setProvider(t, w, "Price", tt.content)
-				stop := w.Intercept(func(r sim.Request) (a sim.Answer) {
-					if r.String() == "get Price" {
-						a.Refuse = tt.refusal
-					}
-					return a
-				})
-				added := w.Add("ws-2", followsProvider("Price"))
-				w.Always("one stays in, the other out", 10*time.Minute, func() bool { return lent.Schedulable() && added.Machine() == nil })
-				require.Equal(t, reason, lent.Condition(v1alpha1.ConditionSpotScheduleResolved).Reason)
-				require.Contains(t, added.SM().Status.Message, "Price fleet")
+		d.setProvider("Price", tt.content)
+		stop := d.answer("get Price", sim.Answer{Refuse: tt.refusal})
+		added := d.w.Add("ws-2", followsProvider("Price"))
+		d.w.Always("one stays in, the other out", 10*time.Minute, func() bool { return d.Schedulable() && added.Machine() == nil })
+		require.Equal(t, reason, d.Condition(v1alpha1.ConditionSpotScheduleResolved).Reason)
+		require.Contains(t, added.SM().Status.Message, "Price fleet")
 
-				lent.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = new(false) })
-				lent.AwaitPhase(v1alpha1.PhaseDisabled, 15*time.Minute)
-				require.Equal(t, "spec.enabled is false", lent.SM().Status.Message)
+		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = new(false) })
+		d.AwaitPhase(v1alpha1.PhaseDisabled, 15*time.Minute)
+		require.Equal(t, "spec.enabled is false", d.SM().Status.Message)
 
-				stop()
-				setProvider(t, w, "Price", "status: {active: true}")
-				added.AwaitLent(5 * time.Minute)
-			})
-		})
-	}
+		stop()
+		d.setProvider("Price", "status: {active: true}")
+		added.AwaitLent(5 * time.Minute)
+	})
 }
 
 func TestProvider_CalendarNeedsNoController(t *testing.T) {
-	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+	withDesk(t, func(t *testing.T, d desk) {
 		const kind = "CapitalMarketsSchedule"
-		setProvider(t, w, kind, `status: {active: false}, spec: {timezone: America/New_York, holidays: ["2026-04-21"],
+		d.setProvider(kind, `status: {active: false}, spec: {timezone: America/New_York, holidays: ["2026-04-21"],
 			sessions: [{daysOfWeek: [mon-fri], hoursOfDay: [9-17]}], earlyCloses: [{date: "2026-04-20", closeHour: 15}]}`)
-		h := w.Lent("ws-1", followsProvider(kind))
-		require.Equal(t, "In schedule until 2026-04-20T20:00:00Z. "+kind+" fleet is active", h.Condition(v1alpha1.ConditionScheduled).Message)
-		h.AwaitPhase(v1alpha1.PhaseInactive, 75*time.Minute)
-		require.Contains(t, h.SM().Status.Message, "until 2026-04-22T13:00:00Z")
+		d.w.Lent(d.Name, followsProvider(kind))
+		require.Equal(t, "In schedule until 2026-04-20T20:00:00Z. "+kind+" fleet is active", d.Condition(v1alpha1.ConditionScheduled).Message)
+		d.AwaitPhase(v1alpha1.PhaseInactive, 75*time.Minute)
+		require.Contains(t, d.SM().Status.Message, "until 2026-04-22T13:00:00Z")
 
-		h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Except = []string{"2026-04-22T00:00:00Z"} })
-		w.Pass(time.Second)
-		require.Contains(t, h.SM().Status.Message, "until 2026-04-23T13:00:00Z, because spec.schedule.except lists 2026-04-22. ")
+		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Except = []string{"2026-04-22T00:00:00Z"} })
+		d.w.Pass(time.Second)
+		require.Contains(t, d.SM().Status.Message, "until 2026-04-23T13:00:00Z, because spec.schedule.except lists 2026-04-22. ")
 
-		setProvider(t, w, kind, "status: {active: true}, spec: {timezone: New York}")
-		w.Pass(time.Minute)
-		require.Contains(t, h.SM().Status.Message, `is invalid: spec.timezone: "New York"`)
-		require.Nil(t, h.Machine())
+		d.setProvider(kind, "status: {active: true}, spec: {timezone: New York}")
+		d.w.Pass(time.Minute)
+		require.Contains(t, d.SM().Status.Message, `is invalid: spec.timezone: "New York"`)
+		require.Nil(t, d.Machine())
 	})
 }
 
 func TestProvider_OverdueChangeIsReported(t *testing.T) {
-	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		setProvider(t, w, "Price", "status: {active: true, nextTransitionTime: '2026-04-20T19:10:00Z'}")
-		h := w.Lent("ws-1", followsProvider("Price"))
-		w.Always("status.active decides", 20*time.Minute, h.Schedulable)
-		require.Contains(t, h.Condition(v1alpha1.ConditionSpotScheduleResolved).Message, "announced a change for 2026-04-20T19:10:00Z")
+	withDesk(t, func(t *testing.T, d desk) {
+		d.setProvider("Price", "status: {active: true, nextTransitionTime: '2026-04-20T19:10:00Z'}")
+		d.w.Lent(d.Name, followsProvider("Price"))
+		d.w.Always("status.active decides", 20*time.Minute, d.Schedulable)
+		require.Contains(t, d.Condition(v1alpha1.ConditionSpotScheduleResolved).Message, "announced a change for 2026-04-20T19:10:00Z")
 	})
 }
 
@@ -115,36 +107,31 @@ func TestRelease_EnablesWhatTheControllerDisabled(t *testing.T) {
 		metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1alpha1.ReleaseAnnotation, sm.Status.Reclaim.ID)
 	}
 	inline := func(*v1alpha1.ScheduledMachine) {}
-	for name, tt := range map[string]struct {
+	type row struct {
 		form, release sim.Edit
 		field         string
-	}{
+	}
+	each(t, map[string]row{
 		"annotation":            {inline, annotate, "spec.schedule.enabled"},
 		"annotation, reference": {followsProvider("Price"), annotate, "spec.enabled"},
 		"field, reference":      {followsProvider("Price"), func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = new(true) }, "spec.enabled"},
 		"Return, as the first release left it": {inline, func(sm *v1alpha1.ScheduledMachine) {
 			sm.Annotations, sm.Spec.AfterReclaim, sm.Spec.ReturnAfter = nil, v1alpha1.Return, "5m"
 		}, "spec.schedule.enabled"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-				setProvider(t, w, "Price", "status: {active: true}")
-				h := w.Lent("ws-1", tt.form, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.DisableSchedule })
-				h.Start(sim.Program)
-				h.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
-				h.Close(sim.Program)
-				require.Equal(t, tt.field, h.SM().Spec.DisabledBy())
-				record := h.SM().Status.Reclaim
-				require.Equal(t, h.SM().Generation, record.ScheduleDisabledGeneration)
-				require.True(t, record.EventRecordedAt != nil && record.AnnotationsClearedAt != nil, "the deprecated fields are set")
+	}, func(t *testing.T, d desk, _ string, tt row) {
+		d.setProvider("Price", "status: {active: true}")
+		d.w.Lent(d.Name, tt.form, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.DisableSchedule })
+		d.Start(sim.Program)
+		d.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
+		d.Close(sim.Program)
+		require.Equal(t, tt.field, d.SM().Spec.DisabledBy())
+		record := d.SM().Status.Reclaim
+		require.Equal(t, d.SM().Generation, record.ScheduleDisabledGeneration)
+		require.True(t, record.EventRecordedAt != nil && record.AnnotationsClearedAt != nil, "the deprecated fields are set")
 
-				h.Edit(tt.release)
-				h.AwaitLent(10 * time.Minute)
-				h.Edit(func(sm *v1alpha1.ScheduledMachine) {
-					sm.Spec.Enabled, sm.Spec.Schedule.Enabled = new(false), new(false)
-				})
-				w.Always("a user's later choice stays", time.Minute, func() bool { return !*h.SM().Spec.Enabled && !*h.SM().Spec.Schedule.Enabled })
-			})
-		})
-	}
+		d.Edit(tt.release)
+		d.AwaitLent(10 * time.Minute)
+		d.spec(`"enabled":false,` + specDisabled)
+		d.w.Always("a user's later choice stays", time.Minute, func() bool { return !*d.SM().Spec.Enabled && !*d.SM().Spec.Schedule.Enabled })
+	})
 }

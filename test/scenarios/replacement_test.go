@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -12,103 +11,106 @@ import (
 )
 
 func TestReplacement_RepairsABrokenMachine(t *testing.T) {
-	for name, tt := range map[string]struct {
+	type row struct {
 		defect sim.Defect
-		event  func(context.Context, *sim.World, *sim.Host) error
-	}{
-		"never registered": {defect: sim.NoRegistration},
-		"never Ready":      {defect: sim.NotReady},
-		"Node deleted": {event: func(ctx context.Context, w *sim.World, h *sim.Host) error {
-			return w.Child.Delete(ctx, h.Node().DeepCopy())
-		}},
-		"new CA": {event: func(_ context.Context, _ *sim.World, h *sim.Host) error { h.RevokeCredential(); return nil }},
-		"RemoteMachine deleted": {sim.NoLogin, func(ctx context.Context, w *sim.World, h *sim.Host) error {
-			return w.Management.Delete(ctx, h.RemoteMachine().DeepCopy())
-		}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-				h := w.Add("ws-1")
-				h.Break(tt.defect)
-				w.Pass(time.Minute)
-				if tt.event != nil {
-					require.NoError(t, tt.event(t.Context(), w, h))
-				}
-				w.Pass(time.Minute)
-				w.Always("it is Pending", 12*time.Minute, func() bool { return h.Phase() == v1alpha1.PhasePending && h.Joins() == 1 })
-				w.Await("there is a new Machine", 5*time.Minute, func() bool { return h.Joins() == 2 })
-				h.Repair(tt.defect)
-				h.AwaitLent(2 * time.Minute)
-				w.Await("the backoff is reset", time.Hour, func() bool { return h.Condition(v1alpha1.ConditionReplacement).Reason == "" })
-				require.Len(t, h.Events()[v1alpha1.ReasonMachineReplaced], 1)
-			})
-		})
+		event  func(desk)
 	}
+	each(t, map[string]row{
+		"never registered":      {defect: sim.NoRegistration},
+		"never Ready":           {defect: sim.NotReady},
+		"Node deleted":          {event: func(d desk) { require.NoError(d.t, d.w.Child.Delete(d.t.Context(), d.Node())) }},
+		"new CA":                {event: desk.RevokeCredential},
+		"RemoteMachine deleted": {sim.NoLogin, func(d desk) { require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.RemoteMachine())) }},
+	}, func(t *testing.T, d desk, _ string, tt row) {
+		d.w.Add(d.Name)
+		d.Break(tt.defect)
+		d.w.Pass(time.Minute)
+		if tt.event != nil {
+			tt.event(d)
+		}
+		d.w.Pass(time.Minute)
+		d.w.Always("it is Pending", 12*time.Minute, func() bool { return d.Phase() == v1alpha1.PhasePending && d.Joins() == 1 })
+		d.w.Await("there is a new Machine", 5*time.Minute, func() bool { return d.Joins() == 2 })
+		d.Repair(tt.defect)
+		d.AwaitLent(2 * time.Minute)
+		d.w.Await("the backoff is reset", time.Hour, func() bool { return d.Condition(v1alpha1.ConditionReplacement).Reason == "" })
+		require.Len(t, d.Events()[v1alpha1.ReasonMachineReplaced], 1)
+	})
 }
 
 func TestReplacement_BacksOffToOneJoinADay(t *testing.T) {
-	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		h := w.Add("ws-1")
-		h.Break(sim.NoAgentImage)
-		w.Await("the first join", time.Minute, func() bool { return h.Joins() == 1 })
+	withDesk(t, func(t *testing.T, d desk) {
+		d.w.Add(d.Name)
+		d.Break(sim.NoAgentImage)
+		d.await("the first join", func() bool { return d.Joins() == 1 })
 		pause := 15 * time.Minute
 		for n := 2; time.Since(sim.Monday()) < 7*24*time.Hour; n++ {
-			w.KillLeader()
-			next := w.Await("the next join", 25*time.Hour, func() bool { return h.Joins() == n }).Round(time.Minute)
+			d.w.KillLeader()
+			next := d.w.Await("the next join", 25*time.Hour, func() bool { return d.Joins() == n }).Round(time.Minute)
 			require.GreaterOrEqual(t, next, pause)
-			require.Len(t, h.Events()[v1alpha1.ReasonMachineReplaced], n-1)
+			require.Len(t, d.Events()[v1alpha1.ReasonMachineReplaced], n-1)
 			pause = next
 		}
 		require.Equal(t, 24*time.Hour, pause)
-		require.Equal(t, 15, h.Joins())
+		require.Equal(t, 15, d.Joins())
 
-		w.Pass(time.Hour)
-		h.Repair(sim.NoAgentImage)
-		h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Priority = new(int32(51)) })
-		h.AwaitLent(time.Minute)
+		d.w.Pass(time.Hour)
+		d.Repair(sim.NoAgentImage)
+		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Priority = new(int32(51)) })
+		d.AwaitLent(time.Minute)
 	})
 }
 
 func TestReplacement_SparesAMachineThatIsNotBroken(t *testing.T) {
-	flapping := func(defect sim.Defect, d time.Duration) func(*sim.World, *sim.Host) {
-		return func(w *sim.World, h *sim.Host) {
+	flapping := func(defect sim.Defect, lasts time.Duration) func(desk) {
+		return func(d desk) {
 			for range 30 {
-				h.Break(defect)
-				w.Pass(d)
-				h.Repair(defect)
-				w.Pass(time.Minute)
+				d.Break(defect)
+				d.w.Pass(lasts)
+				d.Repair(defect)
+				d.w.Pass(time.Minute)
 			}
 		}
 	}
-	for name, trouble := range map[string]func(*sim.World, *sim.Host){
+	eachLent(t, "", map[string]func(desk){
 		"the Node flaps":             flapping(sim.NotReady, time.Minute),
 		"the agent restarts":         flapping(sim.AgentDead, time.Second),
 		"the agent is dead at times": flapping(sim.AgentDead, 3*time.Minute),
-		"the host sleeps":            func(w *sim.World, h *sim.Host) { h.Sleep(); w.Pass(time.Hour); h.PowerOn() },
-		"the child cluster is down":  func(w *sim.World, _ *sim.Host) { w.ChildDown(); w.Pass(time.Hour); w.ChildUp() },
-	} {
-		t.Run(name, func(t *testing.T) {
-			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-				h := w.Add("ws-1")
-				h.Start(sim.Program) // a host that refuses is not broken either
-				w.Pass(time.Hour)
-				h.Close(sim.Program)
-				h.AwaitLent(5 * time.Minute)
-				trouble(w, h)
-				h.AwaitLent(5 * time.Minute)
-				w.Pass(20 * time.Minute)
-				require.True(t, h.Schedulable())
-				require.Equal(t, 1, h.Joins())
-				require.Contains(t, []int{1, 2}, len(h.Events()[string(v1alpha1.PhaseActive)]))
-			})
-		})
-	}
+		"the host sleeps":            func(d desk) { d.Sleep(); d.w.Pass(time.Hour); d.PowerOn() },
+		"the child cluster is down":  func(d desk) { d.w.ChildDown(); d.w.Pass(time.Hour); d.w.ChildUp() },
+	}, func(t *testing.T, d desk, trouble func(desk)) {
+		trouble(d)
+		d.AwaitLent(5 * time.Minute)
+		d.w.Pass(20 * time.Minute)
+		require.True(t, d.Schedulable())
+		require.Equal(t, 1, d.Joins())
+		require.Contains(t, []int{1, 2}, len(d.Events()[string(v1alpha1.PhaseActive)]))
+	})
+}
+
+func TestReplacement_SparesASlowJoin(t *testing.T) {
+	each(t, map[string]func(desk){
+		"the host refuses":   func(d desk) { d.Start(sim.Program); d.w.Pass(time.Hour); d.Close(sim.Program) },
+		"the set-up is slow": func(d desk) { d.SetUpTime = 25 * time.Minute; d.w.Pass(d.SetUpTime) },
+		"the agent arms while the controller is down": func(d desk) {
+			d.awaitCondition("AwaitingNode=True/AgentNotArmed", "")
+			d.w.Pass(3 * time.Second)
+			d.w.StopController()
+			d.w.Pass(time.Hour)
+			require.True(d.t, d.Armed())
+			d.w.StartController(sim.Flags{})
+		},
+	}, func(t *testing.T, d desk, _ string, delay func(desk)) {
+		delay(d.add(""))
+		d.AwaitLent(5 * time.Minute)
+		d.w.Always("the Node takes pods", 20*time.Minute, d.Schedulable)
+		require.Equal(t, 1, d.Joins())
+	})
 }
 
 func TestRestore_RecordsTheCreationOfTheMachine(t *testing.T) {
-	sim.Run(t, sim.Options{}, func(_ *testing.T, w *sim.World) {
-		h := w.Lent("ws-1")
-		h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Status = v1alpha1.ScheduledMachineStatus{} })
-		w.Await("the status has the time", time.Minute, func() bool { return h.SM().Status.LastScheduledTime != nil })
+	withLent(t, "", func(_ *testing.T, d desk) {
+		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Status = v1alpha1.ScheduledMachineStatus{} })
+		d.await("the status has the time", func() bool { return d.SM().Status.LastScheduledTime != nil })
 	})
 }

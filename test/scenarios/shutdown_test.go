@@ -127,22 +127,18 @@ func TestShutdown_WaitsForBootstrapDataUnlikeKillSwitch(t *testing.T) {
 }
 
 func TestDeletion_InEveryPhase(t *testing.T) {
-	for phase, spec := range map[v1alpha1.Phase]string{
+	each(t, map[v1alpha1.Phase]string{
 		"Pending": "", "Active": "", "ShuttingDown": specClosed, "Inactive": specClosed, "Disabled": specDisabled,
 		"Terminated": specKill, "Error": specInvalid,
-	} {
-		t.Run(string(phase), func(t *testing.T) {
-			withDesk(t, func(_ *testing.T, d desk) {
-				if d.add(specNoGrace); spec != "" {
-					d.AwaitLent(2 * time.Minute)
-					d.spec(spec)
-				}
-				d.AwaitPhase(phase, time.Minute)
-				d.delete()
-				d.awaitOut("")
-			})
-		})
-	}
+	}, func(_ *testing.T, d desk, phase v1alpha1.Phase, spec string) {
+		if d.add(specNoGrace); spec != "" {
+			d.AwaitLent(2 * time.Minute)
+			d.spec(spec)
+		}
+		d.AwaitPhase(phase, time.Minute)
+		d.delete()
+		d.awaitOut("")
+	})
 }
 
 func TestPausedCluster_DelaysScheduleButNotOwner(t *testing.T) {

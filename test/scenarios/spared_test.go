@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -14,7 +13,6 @@ import (
 
 func TestStray_SparesAForeignNodeWithTheSameName(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d desk) {
-		d.w.Allow(sim.RuleCleanBoot)
 		byHand, lent := d.add(specClosed), d.other("ws-2").add(specClosed)
 		byHand.register(&corev1.Node{})
 		theirs := &corev1.Node{}
@@ -40,32 +38,9 @@ func TestStray_SparesTheNodeOfAnotherManagementCluster(t *testing.T) {
 	})
 }
 
-func TestReplacement_SparesAnAgentThatArmedWhileTheControllerWasDown(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
-		d.add("").awaitCondition("AwaitingNode=True/AgentNotArmed", "")
-		d.w.Pass(3 * time.Second)
-		d.w.StopController()
-		d.w.Pass(time.Hour)
-		require.True(t, d.Armed())
-		d.w.StartController(sim.Flags{})
-		d.AwaitLent(5 * time.Minute)
-		require.Equal(t, 1, d.Joins())
-	})
-}
-
-func TestReplacement_SparesASlowSetUp(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
-		d.SetUpTime = 25 * time.Minute
-		d.add("").AwaitLent(30 * time.Minute)
-		require.Equal(t, 1, d.Joins())
-	})
-}
-
 func TestReplacement_SparesAMachineWhoseProviderIDIsCopied(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d desk) {
-		for _, name := range []string{"twin-1", "twin-2"} {
-			d.other(name).register(&corev1.Node{Spec: corev1.NodeSpec{ProviderID: "remote-machine://ws-1:22"}})
-		}
+		d.copyProviderID()
 		d.add("").await("the Node takes pods", d.Schedulable)
 		d.w.Always("the Node takes pods", 30*time.Minute, d.Schedulable)
 		d.Break(sim.AgentDead)
@@ -78,12 +53,7 @@ func TestDrain_IsNotCutShortByANewList(t *testing.T) {
 		withLent(t, `"nodeDrainTimeout":"2h",`+list+`]`, func(_ *testing.T, d desk) {
 			d.beginDrain()
 			d.w.Pass(11 * time.Minute)
-			d.w.Intercept(func(r sim.Request) (a sim.Answer) {
-				if r.Kind.Kind == "ConfigMap" {
-					a.Delay = time.Second
-				}
-				return a
-			})
+			d.answer("patch ConfigMap", sim.Answer{Delay: time.Second})
 			d.spec(list + `,"blender"]`)
 			d.w.Always("the pods run", time.Minute, func() bool { return d.Containers() == d.Capacity })
 		})

@@ -76,8 +76,7 @@ func TestTemplate_CorrectedBeforeMachineExists(t *testing.T) {
 func TestExistingObjects_FollowTheirSchedules(t *testing.T) {
 	for _, file := range []string{"basic.yaml", "weekend-cron.yaml", "tainted.yaml"} {
 		withDesk(t, func(t *testing.T, d desk) {
-			sm := &v1alpha1.ScheduledMachine{}
-			readManifest(t, "testdata/scheduledmachines/"+file, sm)
+			sm := manifest[v1alpha1.ScheduledMachine]("testdata/scheduledmachines/" + file)
 			sm.Namespace, sm.Name, sm.Spec.KillSwitch, sm.Spec.Schedule.Enabled = sim.Namespace, d.Name, false, nil
 			require.NoError(t, d.w.Management.Create(t.Context(), sm))
 			d.AwaitPhase(v1alpha1.PhaseInactive, 7*24*time.Hour)

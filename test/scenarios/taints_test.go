@@ -46,7 +46,7 @@ func (d desk) awaitTaints(want ...string) {
 }
 
 func TestTaints_FollowSpec(t *testing.T) {
-	withLent(t, specTainted, func(t *testing.T, d desk) {
+	withLent(t, specTainted, func(_ *testing.T, d desk) {
 		d.awaitCondition("NodeTainted=True/"+v1alpha1.ReasonTaintsApplied, "")
 		d.taintNode()
 		d.awaitTaints("lent=1")
@@ -55,8 +55,7 @@ func TestTaints_FollowSpec(t *testing.T) {
 		d.specTaints("lent=2")
 		d.awaitTaints("lent=2", "admin")
 
-		earlier := &v1alpha1.ScheduledMachine{}
-		readManifest(t, "testdata/scheduledmachines/tainted.yaml", earlier)
+		earlier := manifest[v1alpha1.ScheduledMachine]("testdata/scheduledmachines/tainted.yaml")
 		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = earlier.Spec.NodeTaints })
 		d.awaitTaints("example.org/shared:PreferNoSchedule", "workload:NoExecute", "workload=batch", "admin")
 		d.specTaints()

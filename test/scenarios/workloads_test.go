@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -19,15 +20,15 @@ import (
 )
 
 // runJobPod starts a pod of a Job on a host, and returns a function that reads it.
-func runJobPod(t *testing.T, w *sim.World, h *sim.Host, name string, volumes ...corev1.Volume) func() *corev1.Pod {
-	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: h.Name, Volumes: volumes}, ObjectMeta: metav1.ObjectMeta{
+func (d desk) runJobPod(name string, volumes ...corev1.Volume) func() *corev1.Pod {
+	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: d.Name, Volumes: volumes}, ObjectMeta: metav1.ObjectMeta{
 		Namespace: sim.PodNamespace, Name: name, Finalizers: []string{"batch.kubernetes.io/job-tracking"},
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: name, UID: "job", Controller: new(true)}},
 	}}
-	require.NoError(t, w.Child.Create(t.Context(), pod))
-	w.Pass(15 * time.Second)
+	require.NoError(d.t, d.w.Child.Create(d.t.Context(), pod))
+	d.w.Pass(15 * time.Second)
 	return func() *corev1.Pod {
-		require.NoError(t, w.Child.Get(t.Context(), client.ObjectKeyFromObject(pod), pod))
+		require.NoError(d.t, d.w.Child.Get(d.t.Context(), client.ObjectKeyFromObject(pod), pod))
 		return pod
 	}
 }
@@ -45,39 +46,27 @@ func disruptionOf(pod *corev1.Pod) drain.Disruption {
 
 func onlyAtNoon(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"12"} }
 
-func answerTo(w *sim.World, request string, answer sim.Answer) (stop func()) {
-	return w.Intercept(func(r sim.Request) sim.Answer {
-		if r.String() == request {
-			return answer
-		}
-		return sim.Answer{}
-	})
-}
-
-var waysToLeave = map[drain.Disruption]func(*sim.World, *sim.Host){
-	drain.Reclaimed: func(_ *sim.World, h *sim.Host) { h.Start(sim.Program) },
-	drain.KillSwitch: func(_ *sim.World, h *sim.Host) {
-		h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true })
-	},
-	drain.ScheduleEnded: func(w *sim.World, h *sim.Host) { // the drain times out
-		answerTo(w, "create Pod/eviction", sim.Answer{Refuse: apierrors.NewTooManyRequests("budget", 0)})
-		h.Edit(onlyAtNoon)
+var waysToLeave = map[drain.Disruption]func(desk){
+	drain.Reclaimed:  func(d desk) { d.Start(sim.Program) },
+	drain.KillSwitch: func(d desk) { d.spec(specKill) },
+	drain.ScheduleEnded: func(d desk) { // the drain times out
+		d.answer("create Pod/eviction", sim.Answer{Refuse: apierrors.NewTooManyRequests("budget", 0)})
+		d.spec(specClosed + `,"nodeDrainTimeout":"1m"`)
 	},
 }
 
 func TestJobPod_IsMarkedBeforeItEnds(t *testing.T) {
 	for reason, leave := range waysToLeave {
-		sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-			h := w.Lent("ws-1")
-			pod := runJobPod(t, w, h, "job")
-			w.Intercept(func(r sim.Request) sim.Answer {
+		withLent(t, "", func(t *testing.T, d desk) {
+			pod := d.runJobPod("job")
+			d.w.Intercept(func(r sim.Request) sim.Answer {
 				if r.String() == "patch Pod/status" && !strings.Contains(string(r.Patch), string(pod().UID)) {
 					t.Error("a pod without a Job costs a request")
 				}
 				return sim.Answer{}
 			})
-			leave(w, h)
-			w.Await("the pod ends", 11*time.Minute, func() bool { return pod().DeletionTimestamp != nil || h.Containers() == 0 })
+			leave(d)
+			d.w.Await("the pod ends", 11*time.Minute, func() bool { return pod().DeletionTimestamp != nil || d.Containers() == 0 })
 			require.Equal(t, reason, disruptionOf(pod()))
 		})
 	}
@@ -85,37 +74,34 @@ func TestJobPod_IsMarkedBeforeItEnds(t *testing.T) {
 
 // The clean-up stops the kubelet before it can report the end of its pods.
 func TestJobPod_GetsFinalPhaseWithoutKubelet(t *testing.T) {
-	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		h := w.Lent("ws-1")
-		running, done := runJobPod(t, w, h, "running"), runJobPod(t, w, h, "done")
-		require.NoError(t, w.Child.Status().Patch(t.Context(), done(), client.RawPatch(types.MergePatchType, []byte(`{"status":{"phase":"Succeeded"}}`))))
-		h.Start(sim.Program)
-		h.AwaitPhase(v1alpha1.PhaseDisabled, 11*time.Second)
+	withLent(t, "", func(t *testing.T, d desk) {
+		running, done := d.runJobPod("running"), d.runJobPod("done")
+		require.NoError(t, d.w.Child.Status().Patch(t.Context(), done(), client.RawPatch(types.MergePatchType, []byte(`{"status":{"phase":"Succeeded"}}`))))
+		d.Start(sim.Program)
+		d.AwaitPhase(v1alpha1.PhaseDisabled, 11*time.Second)
 		require.Equal(t, corev1.PodFailed, running().Status.Phase)
 		require.Equal(t, corev1.PodSucceeded, done().Status.Phase)
 	})
 }
 
 func TestReclaim_ShortensGracePeriodOfEvictedPod(t *testing.T) {
-	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		h := w.Lent("ws-1")
-		pod := runJobPod(t, w, h, "job")
-		require.NoError(t, w.Child.Delete(t.Context(), pod(), client.GracePeriodSeconds(3600)))
-		h.Start(sim.Program)
-		w.Await("the pod has one second", time.Second, func() bool { return *pod().DeletionGracePeriodSeconds == 1 })
+	withLent(t, "", func(t *testing.T, d desk) {
+		pod := d.runJobPod("job")
+		require.NoError(t, d.w.Child.Delete(t.Context(), pod(), client.GracePeriodSeconds(3600)))
+		d.Start(sim.Program)
+		d.w.Await("the pod has one second", time.Second, func() bool { return *pod().DeletionGracePeriodSeconds == 1 })
 	})
 }
 
 func TestJobPod_ConditionDoesNotDelayOwner(t *testing.T) {
 	for _, answer := range []sim.Answer{{Delay: time.Minute}, {Refuse: apierrors.NewBadRequest("denied")}} {
-		sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-			h := w.Lent("ws-1")
-			pod := runJobPod(t, w, h, "job")
-			answerTo(w, "patch Pod/status", answer)
-			h.Start(sim.Program)
-			w.Await("the Node is gone", 100*time.Millisecond, func() bool { return h.Node() == nil })
-			w.Await("the pod has ended", time.Second, func() bool { return h.Containers() == 0 && pod().DeletionTimestamp != nil })
-			h.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
+		withLent(t, "", func(_ *testing.T, d desk) {
+			pod := d.runJobPod("job")
+			d.answer("patch Pod/status", answer)
+			d.Start(sim.Program)
+			d.w.Await("the Node is gone", 100*time.Millisecond, d.nodeGone)
+			d.w.Await("the pod has ended", time.Second, func() bool { return d.Containers() == 0 && pod().DeletionTimestamp != nil })
+			d.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
 		})
 	}
 }
@@ -123,110 +109,100 @@ func TestJobPod_ConditionDoesNotDelayOwner(t *testing.T) {
 func TestVolume_IsUnmountedBeforeNodeIsDeleted(t *testing.T) {
 	for _, leave := range waysToLeave {
 		for phase := range 3 { // of the kubelet's reports
-			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-				h := w.Lent("ws-1")
-				runJobPod(t, w, h, "writer", claimedDisk)
-				w.Pass(time.Duration(phase) * 3 * time.Second)
-				require.True(t, drain.UsesVolumes(h.Node()))
-				leave(w, h)
-				w.Await("the volume is free", 11*time.Minute, func() bool { return !drain.UsesVolumes(h.Node()) })
-				require.NotNil(t, h.Node())
-				w.Await("the Machine is deleted", time.Second, func() bool { return h.Machine().GetDeletionTimestamp() != nil })
-				require.Less(t, h.Beside(), 4*time.Second)
+			withLent(t, "", func(t *testing.T, d desk) {
+				d.runJobPod("writer", claimedDisk)
+				d.w.Pass(time.Duration(phase) * 3 * time.Second)
+				require.True(t, drain.UsesVolumes(d.Node()))
+				leave(d)
+				d.w.Await("the volume is free", 11*time.Minute, func() bool { return !drain.UsesVolumes(d.Node()) })
+				require.NotNil(t, d.Node())
+				d.w.Await("the Machine is deleted", time.Second, func() bool { return d.Machine().GetDeletionTimestamp() != nil })
+				require.Less(t, d.Beside(), 4*time.Second)
 			})
 		}
 	}
 }
 
 func TestVolume_ThatStaysMountedDelaysRemovalFor15Seconds(t *testing.T) {
-	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		h := w.Lent("ws-1")
-		h.EditNode(func(n *corev1.Node) { n.Status.VolumesInUse = []corev1.UniqueVolumeName{"of-a-daemon"} })
-		h.Start(sim.Program)
-		require.Greater(t, w.Await("the Node is gone", 16*time.Second, func() bool { return h.Node() == nil }), 15*time.Second)
+	withLent(t, "", func(t *testing.T, d desk) {
+		d.EditNode(func(n *corev1.Node) { n.Status.VolumesInUse = []corev1.UniqueVolumeName{"of-a-daemon"} })
+		d.Start(sim.Program)
+		require.Greater(t, d.w.Await("the Node is gone", 16*time.Second, d.nodeGone), 15*time.Second)
 	})
 }
 
 func TestOfficeOutage_DetachesNoVolume(t *testing.T) {
-	for name, edit := range map[string]sim.Edit{
-		"the schedule is open": func(*v1alpha1.ScheduledMachine) {},
-		"the schedule closes":  onlyAtNoon,
-		"kill switch":          func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true },
-	} {
-		t.Run(name, func(t *testing.T) {
-			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-				w.Allow(sim.RuleCleanBoot) // pods run on without a network
-				h, plain := w.Lent("ws-1"), w.Lent("ws-2")
-				writer, job := runJobPod(t, w, h, "writer", claimedDisk), runJobPod(t, w, h, "job")
-				h.Break(sim.NoNetwork)
-				plain.Break(sim.NoNetwork)
-				h.Edit(edit)
-				kept := func() bool { return !drain.IsOutOfService(h.Node()) && writer().Status.Phase == corev1.PodRunning }
-				w.Always("a short outage releases nothing", 10*time.Minute, func() bool { return kept() && !drain.IsOutOfService(plain.Node()) })
-				w.Always("the writer keeps its volume", time.Minute, kept)
-				require.True(t, drain.IsOutOfService(plain.Node()))
-				require.True(t, h.Node().Spec.Unschedulable)
-				require.Equal(t, corev1.PodFailed, job().Status.Phase, "a pod without volumes moves on")
-				require.Equal(t, drain.HostSilent, disruptionOf(job()))
-				w.Always("the writer keeps its volume", time.Hour, kept)
+	specs := map[string]string{"the schedule is open": "", "the schedule closes": specClosed, "kill switch": specKill}
+	eachLent(t, "", specs, func(t *testing.T, d desk, spec string) {
+		plain := d.w.Lent("ws-2")
+		writer, job := d.runJobPod("writer", claimedDisk), d.runJobPod("job")
+		d.Break(sim.NoNetwork)
+		plain.Break(sim.NoNetwork)
+		d.spec(spec)
+		kept := func() bool { return !drain.IsOutOfService(d.Node()) && writer().Status.Phase == corev1.PodRunning }
+		d.w.Always("a short outage releases nothing", 10*time.Minute, func() bool { return kept() && !drain.IsOutOfService(plain.Node()) })
+		d.w.Always("the writer keeps its volume", time.Minute, kept)
+		require.True(t, drain.IsOutOfService(plain.Node()))
+		require.True(t, d.Node().Spec.Unschedulable)
+		require.Equal(t, corev1.PodFailed, job().Status.Phase, "a pod without volumes moves on")
+		require.Equal(t, drain.HostSilent, disruptionOf(job()))
+		d.w.Always("the writer keeps its volume", time.Hour, kept)
 
-				h.Repair(sim.NoNetwork)
-				plain.Repair(sim.NoNetwork)
-				w.Await("the volume is free", time.Minute, func() bool { return !drain.UsesVolumes(h.Node()) })
-				require.NotNil(t, h.Node())
-				plain.AwaitLent(2 * time.Minute)
-				w.Await("the machine is lent or clean", 2*time.Minute, func() bool { return h.Schedulable() || h.Clean() })
-				require.Equal(t, 2, h.Joins()+plain.Joins())
-			})
-		})
-	}
+		d.Repair(sim.NoNetwork)
+		plain.Repair(sim.NoNetwork)
+		d.await("the volume is free", func() bool { return !drain.UsesVolumes(d.Node()) })
+		require.NotNil(t, d.Node())
+		plain.AwaitLent(2 * time.Minute)
+		d.w.Await("the machine is lent or clean", 2*time.Minute, func() bool { return d.Schedulable() || d.Clean() })
+		require.Equal(t, 2, d.Joins()+plain.Joins())
+	})
 }
 
 func TestSilentHost_ReleasesVolumesWhenKnownToBeOff(t *testing.T) {
-	sim.Run(t, sim.Options{Flags: sim.Flags{AssumeHostOffAfter: 20 * time.Minute}}, func(t *testing.T, w *sim.World) {
-		h := w.Lent("ws-1")
-		tainted := func() bool { return drain.IsOutOfService(h.Node()) }
-		runJobPod(t, w, h, "first", claimedDisk)
-		h.PowerOff()
-		w.Pass(15 * time.Minute)
-		_, value, _ := strings.Cut(h.Condition(v1alpha1.ConditionHostAway).Message, v1alpha1.HostOffAnnotation+"=")
-		h.Edit(func(sm *v1alpha1.ScheduledMachine) {
-			metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1alpha1.HostOffAnnotation, strings.Fields(value)[0])
-		})
-		w.Await("the confirmation releases the volume", 5*time.Second, tainted)
+	withDesk(t, func(t *testing.T, d desk) {
+		d.w.StartController(sim.Flags{AssumeHostOffAfter: 20 * time.Minute})
+		d.w.Lent(d.Name)
+		tainted := func() bool { return drain.IsOutOfService(d.Node()) }
+		d.runJobPod("first", claimedDisk)
+		d.PowerOff()
+		d.w.Pass(15 * time.Minute)
+		_, value, _ := strings.Cut(d.Condition(v1alpha1.ConditionHostAway).Message, v1alpha1.HostOffAnnotation+"=")
+		d.annotate(d.SM(), v1alpha1.HostOffAnnotation, strconv.Quote(strings.Fields(value)[0]))
+		d.w.Await("the confirmation releases the volume", 5*time.Second, tainted)
 
-		h.PowerOn()
-		h.AwaitLent(5 * time.Minute)
-		runJobPod(t, w, h, "second", claimedDisk)
-		h.Sleep()
-		require.Greater(t, w.Await("the flag releases the volume", 26*time.Minute, tainted), 20*time.Minute, "the confirmation was for the last outage")
+		d.PowerOn()
+		d.AwaitLent(5 * time.Minute)
+		d.runJobPod("second", claimedDisk)
+		d.Sleep()
+		require.Greater(t, d.w.Await("the flag releases the volume", 26*time.Minute, tainted), 20*time.Minute, "the confirmation was for the last outage")
 	})
 }
 
 func TestOwnCleanUp_PodsEndWithinFourSeconds(t *testing.T) {
 	for version, nodeGone := range map[string]time.Duration{"v1.34.3": 4 * time.Second, "v1.37.0": 100 * time.Millisecond} {
-		sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-			h := w.Lent("ws-1", func(sm *v1alpha1.ScheduledMachine) {
+		withDesk(t, func(t *testing.T, d desk) {
+			d.w.Lent(d.Name, func(sm *v1alpha1.ScheduledMachine) {
 				sm.Spec.BootstrapSpec.Spec.Raw = fmt.Appendf(nil, `{"version":"%s+k0s.0"}`, version)
 				sm.Spec.InfrastructureSpec.Spec.Raw = []byte(`{"address":"ws-1","customCleanUpCommands":["k0s stop","k0s reset"]}`)
 			})
-			h.Start(sim.Program)
-			w.Await("the Node is gone", nodeGone, func() bool { return h.Node() == nil })
-			w.Await("the host is clean", time.Minute, h.Clean)
-			require.Less(t, h.Beside(), 4*time.Second, version)
+			d.Start(sim.Program)
+			d.w.Await("the Node is gone", nodeGone, d.nodeGone)
+			d.await("the host is clean", d.Clean)
+			require.Less(t, d.Beside(), 4*time.Second, version)
 		})
 	}
 }
 
 func TestScheduleEnd_CordonsBeforeGracePeriod(t *testing.T) {
 	for _, late := range []bool{false, true} {
-		sim.Run(t, sim.Options{Flags: sim.Flags{LateCordon: late}}, func(_ *testing.T, w *sim.World) {
-			h := w.Lent("ws-1")
-			h.Edit(onlyAtNoon)
-			w.Pass(time.Second)
-			w.Always("pods run on", 4*time.Minute, func() bool { return h.Schedulable() == late && h.Containers() == h.Capacity })
-			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
-			h.AwaitLent(time.Second)
+		withDesk(t, func(_ *testing.T, d desk) {
+			d.w.StartController(sim.Flags{LateCordon: late})
+			d.w.Lent(d.Name)
+			d.Edit(onlyAtNoon)
+			d.w.Pass(time.Second)
+			d.w.Always("pods run on", 4*time.Minute, func() bool { return d.Schedulable() == late && d.Containers() == d.Capacity })
+			d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
+			d.AwaitLent(time.Second)
 		})
 	}
 }
