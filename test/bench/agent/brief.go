@@ -2,10 +2,8 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"debug/elf"
 	"encoding/binary"
-	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -14,6 +12,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // briefLife is how long each process runs, which is long enough to read it.
@@ -22,12 +22,13 @@ const briefLife = 20 * time.Millisecond
 // briefProgram creates a program that sleeps for briefLife, and returns its command line. It is as
 // small as possible: two processors cannot start a thousand ordinary programs per second, because
 // of the loader, the C library and page faults.
-func (b bench) briefProgram() ([]string, error) {
+func (b bench) briefProgram() []string {
 	if runtime.GOARCH != "amd64" {
-		return []string{"/bin/sleep", "0.02"}, nil
+		return []string{"/bin/sleep", "0.02"}
 	}
-	path := filepath.Join(b.dir, "brief")
-	return []string{path}, os.WriteFile(path, image(), 0o700)
+	path := filepath.Join(b.TempDir(), "brief")
+	b.ok(os.WriteFile(path, image(), 0o700))
+	return []string{path}
 }
 
 // image is the code of nanosleep(2) and exit(2), followed by the time to sleep.
@@ -60,29 +61,23 @@ func image() []byte {
 }
 
 // startBrief starts n brief programs from a process of its own, and returns their number per second.
-func (b bench) startBrief(ctx context.Context, n int) (float64, error) {
-	brief, err := b.briefProgram()
-	if err != nil {
-		return 0, err
-	}
-	cmd := exec.CommandContext(ctx, os.Args[0], append([]string{"-pacer", strconv.Itoa(n)}, brief...)...)
-	cmd.Stderr = os.Stderr
+func (b bench) startBrief(n int) float64 {
+	cmd := exec.CommandContext(b.ctx, os.Args[0], append([]string{"-pacer", strconv.Itoa(n)}, b.briefProgram()...)...)
 	began := time.Now()
-	err = cmd.Run()
-	return float64(n) / time.Since(began).Seconds(), err
+	out, err := cmd.CombinedOutput()
+	assert.NoError(b, err, "%s", out) //nolint:testifylint // any goroutine may call startBrief
+	return float64(n) / time.Since(began).Seconds()
 }
 
 // pace starts n processes at execsPerSecond, if the machine is fast enough. It does not use
 // os/exec, whose overhead is larger than the cost of the start.
-func pace(n int, command []string) error {
+func (b bench) pace(n int, command []string) {
 	signal.Ignore(syscall.SIGCHLD) // the kernel reaps the children
 	defer time.Sleep(2 * briefLife)
 	began := time.Now()
 	for i := range n {
 		time.Sleep(time.Until(began.Add(time.Duration(i) * time.Second / execsPerSecond)))
-		if _, err := syscall.ForkExec(command[0], command, &syscall.ProcAttr{}); err != nil {
-			return fmt.Errorf("starting %s: %w", command[0], err)
-		}
+		_, err := syscall.ForkExec(command[0], command, &syscall.ProcAttr{})
+		b.ok(err)
 	}
-	return nil
 }

@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,59 +19,40 @@ const (
 	execBudget     = 45 * time.Microsecond
 )
 
-func (b bench) cpuPerExec(ctx context.Context, scale float64) (report.Section, error) {
+func (b bench) cpuPerExec() report.Section {
 	s := report.Section{
 		Title:   "Processor time per exec",
 		How:     fmt.Sprintf("At %d execs a second of processes that live for %s, one watcher after the other.", execsPerSecond, briefLife),
 		Columns: []string{"per exec", "execs", "rate reached"},
 	}
-	for _, w := range []struct {
-		what    string
-		command []string
-	}{
-		{"agent, both lists", []string{os.Args[0], "-agent"}},
-		{"forkstat -e exec", []string{"forkstat", "-e", "exec"}},
-		{"extrace", []string{"extrace"}},
-	} {
-		r, per, err := b.watcherCost(ctx, w.command, report.Scaled(10*execsPerSecond, scale))
-		if err != nil {
-			return s, fmt.Errorf("%s: %w", w.what, err)
-		}
-		r.What = w.what
-		if len(s.Rows) == 0 {
-			r.Budget, r.Missed = report.US(execBudget), per > execBudget
-		}
-		s.Rows = append(s.Rows, r)
-	}
-	return s, nil
+	agent, per := b.watcherCost("agent, both lists", os.Args[0], "-agent")
+	agent.Budget, agent.Missed = report.US(execBudget), per > execBudget
+	forkstat, _ := b.watcherCost("forkstat -e exec", "forkstat", "-e", "exec")
+	extrace, _ := b.watcherCost("extrace", "extrace")
+	s.Rows = []report.Row{agent, forkstat, extrace}
+	return s
 }
 
-// watcherCost runs a watcher while n processes are started. It returns the watcher's processor time
+// watcherCost runs a watcher while processes are started. It returns the watcher's processor time
 // divided by the number of execs on the machine.
-func (b bench) watcherCost(ctx context.Context, command []string, n int) (report.Row, time.Duration, error) {
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	if err := cmd.Start(); err != nil {
-		return report.Row{}, 0, err
-	}
+func (b bench) watcherCost(what string, command ...string) (report.Row, time.Duration) {
+	cmd := b.start(command...)
 	defer end(cmd)
-	if err := awaitListening(ctx, cmd.Process.Pid); err != nil {
-		return report.Row{}, 0, err
-	}
-	counter, stop, err := countExecs(ctx)
-	if err != nil {
-		return report.Row{}, 0, err
-	}
-	defer stop()
-
-	cpu, before := report.ProcessorTime(cmd.Process.Pid), counter.Load()
-	rate, err := b.startBrief(ctx, n)
-	if err != nil {
-		return report.Row{}, 0, err
-	}
-	<-time.After(time.Second) // includes the cost of the watcher's queue
-	counted := counter.Load() - before
-	per := (report.ProcessorTime(cmd.Process.Pid) - cpu) / time.Duration(max(1, counted))
-	return report.Row{Cells: []string{report.US(per), strconv.FormatInt(counted, 10), fmt.Sprintf("%.0f/s", rate)}}, per, nil
+	b.ok(awaitListening(b.ctx, cmd.Process.Pid))
+	feed, err := procevents.Dial(b.ctx, procevents.ReceiveBuffer)
+	b.ok(err)
+	defer feed.Close()
+	var execs atomic.Int64
+	go func() {
+		for _, err := feed.Next(); err == nil; _, err = feed.Next() {
+			execs.Add(1)
+		}
+	}()
+	before := report.ProcessorTime(cmd.Process.Pid)
+	rate := b.startBrief(report.Scaled(10*execsPerSecond, b.scale))
+	b.wait(time.Second) // includes the cost of the watcher's queue
+	per := (report.ProcessorTime(cmd.Process.Pid) - before) / time.Duration(max(1, execs.Load()))
+	return report.Row{What: what, Cells: []string{report.US(per), fmt.Sprint(execs.Load()), fmt.Sprintf("%.0f/s", rate)}}, per
 }
 
 // awaitListening waits until a process has a socket of the proc connector: a line of
@@ -88,23 +67,4 @@ func awaitListening(ctx context.Context, pid int) error {
 		}
 		return false, err
 	})
-}
-
-// countExecs counts all execs on the machine.
-func countExecs(ctx context.Context) (*atomic.Int64, func(), error) {
-	feed, err := procevents.Dial(ctx, procevents.ReceiveBuffer)
-	if err != nil {
-		return nil, nil, err
-	}
-	var n atomic.Int64
-	var reader sync.WaitGroup
-	reader.Go(func() {
-		for {
-			if _, err := feed.Next(); err != nil {
-				return
-			}
-			n.Add(1)
-		}
-	})
-	return &n, func() { _ = feed.Close(); reader.Wait() }, nil
 }

@@ -1,77 +1,128 @@
 package main
 
 import (
-	"context"
+	"errors"
 	"fmt"
-	"os/exec"
 	"time"
 
-	"5spot.finos.org/node-reclaim/agent/watch"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/test/bench/report"
+	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
-func (b bench) execToSeen(ctx context.Context, scale float64) (report.Section, error) {
+func (b bench) execToSeen() report.Section {
 	s := report.Section{
 		Title:   "From exec to seen",
 		How:     "The time is measured from the call that starts a process, including the fork, to the match.",
 		Columns: []string{"p50", "p99", "max", "n"},
 	}
-	for _, mode := range []struct {
-		what string
-		poll bool
-		n    int
-	}{{"proc connector", false, 1000}, {"sweep every 250 ms", true, 100}} {
-		latencies, err := latencies(ctx, b.needle, mode.poll, report.Scaled(mode.n, scale))
-		if err != nil {
-			return s, err
-		}
-		r := report.LatencyRow(mode.what, latencies)
+	b.part("events", func(b bench) {
+		all := b.seen(false, 1000)
+		r := report.LatencyRow("proc connector", all)
+		r.Budget, r.Missed = "p50 ≤ 5 ms, p99 ≤ 25 ms", report.Quantile(all, 0.5) > 5*time.Millisecond || report.Quantile(all, 0.99) > 25*time.Millisecond
 		s.Rows = append(s.Rows, r)
-	}
-	return s, nil
+	})
+	s.Rows = append(s.Rows, report.LatencyRow("poll every 250 ms", b.seen(true, 100)))
+	return s
 }
 
-func latencies(ctx context.Context, program string, poll bool, n int) ([]time.Duration, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	o := observe(ctx, poll)
-	select {
-	case <-o.Modes():
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	var all []time.Duration
-	for range n {
-		d, err := latency(ctx, o, program)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, d)
-	}
-	return all, nil
-}
-
-func latency(ctx context.Context, o *watch.Observer, program string) (time.Duration, error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	select {
-	case <-o.Matches(): // one process may be reported twice, and an unread match would block others
-	default:
-	}
-	cmd := exec.CommandContext(ctx, program, "60")
-	began := time.Now()
-	if err := cmd.Start(); err != nil {
-		return 0, err
-	}
-	defer end(cmd)
-	for {
-		select {
-		case m := <-o.Matches():
-			if m.PID == cmd.Process.Pid {
-				return m.SeenAt.Sub(began), nil
+func (b bench) seen(poll bool, n int) []time.Duration {
+	o, program := b.observe(poll), b.needle()
+	receive(b, "the detection mode", o.Modes())
+	return b.repeat(n, func() time.Duration {
+		drop(o.Matches()) // one process may be reported twice, and an unread match would block others
+		began, cmd := time.Now(), b.start(program, "60")
+		defer end(cmd)
+		for {
+			if m := receive(b, "a match", o.Matches()); m.PID == cmd.Process.Pid {
+				return m.SeenAt.Sub(began)
 			}
-		case <-ctx.Done():
-			return 0, fmt.Errorf("process %d was not seen", cmd.Process.Pid)
+		}
+	})
+}
+
+func (b bench) execToAnnotated() report.Section {
+	s := report.Section{
+		Title: "From exec to annotated",
+		How: "The time is measured from the call that starts a process, including the fork, until a watch of the Node reports the request. Agent, API server and etcd are real. " +
+			fmt.Sprintf("For comparison, one PATCH of the same size with the same credential: after a pause of %s, like the agent's, and without a pause. ", pauseBetween) +
+			"The difference between these two is caused by the idle machine.",
+		Columns: []string{"p50", "p99", "max", "n"},
+	}
+	w := b.cluster()
+	annotated, alone, busy := b.annotate(w), b.patchAlone(w, pauseBetween), b.patchAlone(w, 0)
+	r := report.LatencyRow("agent, exec to annotated", annotated)
+	r.Budget = "p50 ≤ 1.5 × one PATCH alone, p99 ≤ 25 ms"
+	r.Missed = report.Quantile(annotated, 0.5) > report.Quantile(alone, 0.5)*3/2 || report.Quantile(annotated, 0.99) > 25*time.Millisecond
+	s.Rows = []report.Row{r, report.LatencyRow("one PATCH alone, after rest", alone), report.LatencyRow("one PATCH after the other", busy)}
+	s.Plot = report.Percentiles{{Name: "agent, exec to annotated", All: annotated}, {Name: "one PATCH alone, after rest", All: alone}}.Markdown()
+	return s
+}
+
+// pauseBetween lets all processes become idle, as before a real start of a program.
+const pauseBetween = 60 * time.Millisecond
+
+// annotate starts the owner's program repeatedly, and returns the time until each request.
+func (b bench) annotate(w *workstation.Fixture) []time.Duration {
+	agent := b.agent(w)
+	defer func() { b.ok(agent.Stop()) }()
+	events, err := w.Admin.Watch(b.ctx, &corev1.NodeList{}, client.MatchingFields{"metadata.name": w.Name})
+	b.ok(err)
+	defer events.Stop()
+	return b.repeat(1000, func() time.Duration {
+		b.ok(errors.Join(w.Clear(b.ctx), w.Await(b.ctx, "armed")))
+		b.wait(pauseBetween) // the agent reads all processes after arming
+		drop(events.ResultChan())
+		began, cmd := time.Now(), b.start(w.Owner, "60")
+		defer end(cmd)
+		for node := (*corev1.Node)(nil); node == nil || node.Annotations[reclaim.AnnotationRequested] != "true"; {
+			node, _ = receive(b, "the request", events.ResultChan()).Object.(*corev1.Node)
+		}
+		took := time.Since(began)
+		b.ok(w.Await(b.ctx, "requested"))
+		return took
+	})
+}
+
+// patchAlone writes requests without an agent, and pauses before each.
+func (b bench) patchAlone(w *workstation.Fixture, pause time.Duration) []time.Duration {
+	kubelet, err := client.New(w.Kubelet, client.Options{})
+	b.ok(err)
+	return b.repeat(1000, func() time.Duration {
+		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true",%q:%q,%q:%q}}}`, reclaim.AnnotationRequested,
+			reclaim.AnnotationReason, reclaim.ProcessMatch(needle), reclaim.AnnotationRequestedAt, time.Now().UTC().Format(time.RFC3339Nano))
+		time.Sleep(pause)
+		began := time.Now()
+		b.ok(kubelet.Patch(b.ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: w.Name}}, client.RawPatch(types.MergePatchType, patch)))
+		return time.Since(began)
+	})
+}
+
+// receive returns the next value, or fails after a minute.
+func receive[T any](b bench, what string, from <-chan T) (value T) {
+	received := false
+	select {
+	case value, received = <-from:
+	case <-time.After(time.Minute):
+	case <-b.ctx.Done():
+	}
+	require.True(b, received, "waiting for %s", what)
+	return value
+}
+
+// drop discards the values so far.
+func drop[T any](from <-chan T) {
+	for open := true; open; {
+		select {
+		case _, open = <-from:
+		default:
+			return
 		}
 	}
 }

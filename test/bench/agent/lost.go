@@ -1,25 +1,20 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
-	"k8s.io/utils/clock"
 
-	"5spot.finos.org/node-reclaim/agent/process"
 	"5spot.finos.org/node-reclaim/agent/procevents"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
 // lostByLifetime counts matching processes that ended before they could be read. It uses the parts
 // of the Observer, which itself returns only the first match.
-func (b bench) lostByLifetime(ctx context.Context, scale float64) (report.Section, error) {
+func (b bench) lostByLifetime() report.Section {
 	s := report.Section{
 		Title: "Lost, by lifetime",
 		How: "Matching processes that were not recognised. The lifetime is the argument of sleep; starting and ending the process takes additional time. " +
@@ -30,36 +25,25 @@ func (b bench) lostByLifetime(ctx context.Context, scale float64) (report.Sectio
 		seconds string
 		n       int
 	}{{"0", 5000}, {"0.001", 5000}, {"0.002", 5000}, {"0.005", 100_000}} {
-		n := report.Scaled(l.n, scale)
-		lost, err := b.countLost(ctx, l.seconds, n)
-		if err != nil {
-			return s, err
-		}
+		n := report.Scaled(l.n, b.scale)
+		lost := b.countLost(l.seconds, n)
 		r := report.Row{What: "sleep " + l.seconds, Cells: []string{fmt.Sprint(lost), fmt.Sprint(n), fmt.Sprintf("%.3f %%", 100*float64(lost)/float64(n))}}
 		if l.seconds == "0.005" {
 			r.Budget, r.Missed = "0", lost > 0
 		}
 		s.Rows = append(s.Rows, r)
 	}
-	return s, nil
+	return s
 }
 
-func (b bench) countLost(ctx context.Context, seconds string, n int) (int, error) {
-	fs, err := process.Open("/proc", os.Getpid())
-	if err != nil {
-		return 0, err
-	}
-	defer fs.Close()
-	r := fs.NewReader(clock.RealClock{}, time.Second, func(int) {})
-	defer r.Close()
-	feed, err := procevents.Dial(ctx, procevents.ReceiveBuffer)
-	if err != nil {
-		return 0, err
-	}
+func (b bench) countLost(seconds string, n int) int {
+	r, program := b.reader(), b.needle()
+	feed, err := procevents.Dial(b.ctx, procevents.ReceiveBuffer)
+	b.ok(err)
 	var starter errgroup.Group
 	starter.Go(func() error {
 		defer feed.Close() // all processes have ended, so an event that is still unread is lost
-		cmd := exec.CommandContext(ctx, "xargs", "--max-procs=2", "--max-args=1", b.needle)
+		cmd := exec.CommandContext(b.ctx, "xargs", "--max-procs=2", "--max-args=1", program)
 		cmd.Stdin = strings.NewReader(strings.Repeat(seconds+"\n", n))
 		return cmd.Run()
 	})
@@ -69,9 +53,10 @@ func (b bench) countLost(ctx context.Context, seconds string, n int) (int, error
 			continue
 		}
 		if err != nil {
-			return lost, starter.Wait()
+			b.ok(starter.Wait())
+			return lost
 		}
-		if hit, _ := r.Check(ctx, event.PID, m); hit != nil {
+		if hit, _ := r.Check(b.ctx, event.PID, m); hit != nil {
 			lost--
 		}
 	}

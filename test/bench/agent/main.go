@@ -7,70 +7,65 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
 	"os"
 	"os/signal"
-	"slices"
+	"regexp"
 	"syscall"
+	"testing"
 
 	"github.com/go-logr/logr"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/test/bench/report"
-	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := command(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-}
-
-func command(ctx context.Context) error {
-	out := flag.String("out", "docs/benchmarks/agent.md", "file to write")
-	accepted := flag.String("accepted", "test/bench/agent/accepted.tsv", "budgets that may be missed, with the reason")
-	scale := flag.Float64("scale", 1, "how much to measure; below 1 is a trial run")
-	only := flag.String("only", "", "measure and print only this: seen, annotated, lost, exec, sweep, rest or stress")
-	watchOnly := flag.Bool("agent", false, "run the agent that is measured")
-	typed := flag.Bool("typed", false, "run the program to compare with at rest; the arguments are a kubeconfig and a Node")
-	pacer := flag.Int("pacer", 0, "start that many processes at a constant rate")
-	flag.Parse()
-	switch {
-	case *pacer > 0:
-		return pace(*pacer, flag.Args())
-	case *watchOnly:
-		watchExecs(ctx)
-		return nil
-	case *typed:
-		return keepNode(ctx, flag.Arg(0), flag.Arg(1))
-	}
+	flags := flag.NewFlagSet("agent", flag.ExitOnError)
+	out := flags.String("out", "docs/benchmarks/agent.md", "file to write")
+	accepted := flags.String("accepted", "test/bench/agent/accepted.tsv", "budgets that may be missed, with the reason")
+	scale := flags.Float64("scale", 1, "how much to measure; below 1 is a trial run")
+	only := flags.String("only", "", "measure and print only this: seen, annotated, lost, exec, poll, rest or stress")
+	watchOnly := flags.Bool("agent", false, "run the agent that is measured")
+	typed := flags.Bool("typed", false, "run the program to compare with at rest; the arguments are a kubeconfig and a Node")
+	pacer := flags.Int("pacer", 0, "start that many processes at a constant rate")
+	_ = flags.Parse(os.Args[1:]) // it exits
+	os.Args = os.Args[:1]        // package testing has flags of its own
 	ctrl.SetLogger(logr.Discard())
-	return measure(ctx, *only, *out, *accepted, *scale)
+	// As a test, a measurement ends at its first error, and what it has started is stopped.
+	testing.Main(regexp.MatchString, []testing.InternalTest{{Name: "agent", F: func(t *testing.T) {
+		ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		switch b := (bench{T: t, ctx: ctx, scale: *scale}); {
+		case *pacer > 0:
+			b.pace(*pacer, flags.Args())
+		case *watchOnly:
+			b.watchExecs()
+		case *typed:
+			b.keepNode(flags.Arg(0), flags.Arg(1))
+		default:
+			b.measure(*only, *out, *accepted)
+		}
+	}}}, nil, nil)
 }
 
-func measure(ctx context.Context, only, out, accepted string, scale float64) error {
-	dir, err := os.MkdirTemp("", "bench-agent-")
-	if err != nil {
-		return err
+func (b bench) measure(only, out, accepted string) {
+	all := map[string]func(bench) report.Section{
+		"seen": bench.execToSeen, "annotated": bench.execToAnnotated, "lost": bench.lostByLifetime, "exec": bench.cpuPerExec,
+		"poll": bench.pollCost, "rest": bench.idleCost, "stress": bench.stress,
 	}
-	defer os.RemoveAll(dir)
-	b := bench{dir: dir}
-	if b.needle, err = workstation.CopyOfSleep(dir, needle); err != nil {
-		return err
-	}
-	all := []report.Measurement{b.execToSeen, inCluster(execToAnnotated), b.lostByLifetime, b.cpuPerExec, sweepCost, inCluster(idleCost)}
+	names := []string{"seen", "annotated", "lost", "exec", "poll", "rest"}
 	if only != "" {
-		n := slices.Index([]string{"seen", "annotated", "lost", "exec", "sweep", "rest", "stress"}, only)
-		if n < 0 {
-			return fmt.Errorf("-only %s: see -help", only)
-		}
-		all, out = append(all, inCluster(b.stress))[n:n+1], os.DevNull
+		names, out = []string{only}, os.DevNull
 	}
-	return report.Report{
-		Title: "What the agent costs, and how quick it is", Target: "bench-agent", Measurements: all, Partial: only != "",
-	}.Write(ctx, out, accepted, scale)
+	page := report.Report{Title: "What the agent costs, and how quick it is", Target: "bench-agent", Partial: only != ""}
+	for _, name := range names {
+		if all[name] == nil {
+			b.Fatalf("-only %s: see -help", name)
+		}
+		page.Measurements = append(page.Measurements, func(context.Context, float64) (s report.Section, _ error) {
+			b.part(name, func(b bench) { s = all[name](b) })
+			return s, nil
+		})
+	}
+	b.ok(page.Write(b.ctx, out, accepted, b.scale))
 }

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/procfs"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"5spot.finos.org/node-reclaim/agent/process"
+	"5spot.finos.org/node-reclaim/test/bench/report"
+)
+
+const (
+	pollBudget = 10 * time.Millisecond
+	// pollRounds is the number of polls of which the mean is taken.
+	pollRounds = 20
+)
+
+func (b bench) pollCost() report.Section {
+	s := report.Section{
+		Title:   "Processor time of a poll",
+		How:     "Both lists, nothing matches; mean of " + strconv.Itoa(pollRounds) + ".",
+		Columns: []string{"agent", "procfs used plainly", "two pgreps"},
+	}
+	for _, n := range []int{300, 1000, 5000} {
+		costs := b.pollCosts(report.Scaled(n, b.scale))
+		r := report.Row{What: strconv.Itoa(report.Scaled(n, b.scale)) + " processes"}
+		for _, c := range costs {
+			r.Cells = append(r.Cells, report.MS(c))
+		}
+		if n == 1000 {
+			r.Budget, r.Missed = report.MS(pollBudget), costs[0] > pollBudget
+		}
+		s.Rows = append(s.Rows, r)
+	}
+	return s
+}
+
+// pollCosts measures each kind of poll on a machine with n processes.
+func (b bench) pollCosts(n int) (costs []time.Duration) {
+	all, err := procfs.AllProcs()
+	b.ok(err)
+	for range n - len(all) {
+		defer end(b.start("/bin/sleep", "3600", "0", "0", "0")) // a typical number of arguments
+	}
+	r := b.reader()
+	agent := func() { b.ok(r.Sweep(b.ctx, bothLists(), func(process.Hit) bool { return false })) }
+	for _, poll := range []func(){agent, b.procfsPoll, b.pgrepPoll} {
+		before := usage()
+		for range pollRounds {
+			poll()
+		}
+		costs = append(costs, (usage()-before)/pollRounds)
+	}
+	return costs
+}
+
+// procfsPoll is a simple poll with the package procfs.
+func (b bench) procfsPoll() {
+	config := bothLists().Config()
+	all, err := procfs.AllProcs()
+	b.ok(err)
+	for _, p := range all {
+		comm, _ := p.Comm() // empty if the process has ended
+		args, _ := p.CmdLine()
+		inArgs := func(s string) bool { return strings.Contains(strings.Join(args, " "), s) }
+		if slices.Contains(config.MatchCommands, comm) || slices.ContainsFunc(config.MatchArgvSubstrings, inArgs) {
+			b.Fatalf("%s runs", comm)
+		}
+	}
+}
+
+// pgrepPoll is the poll of the shell tool: one pgrep for names, one for arguments.
+func (b bench) pgrepPoll() {
+	config := bothLists().Config()
+	var names []string
+	for _, name := range config.MatchCommands {
+		names = append(names, name[:min(15, len(name))]) // as the kernel truncates them
+	}
+	for option, patterns := range map[string][]string{"-x": names, "-f": config.MatchArgvSubstrings} {
+		err := exec.CommandContext(b.ctx, "pgrep", option, "--", strings.Join(patterns, "|")).Run()
+		require.EqualError(b, err, "exit status 1", "nothing may match")
+	}
+}
+
+// usage returns the processor time of this process and its children that have ended.
+func usage() time.Duration {
+	var total time.Duration
+	for _, who := range []int{unix.RUSAGE_SELF, unix.RUSAGE_CHILDREN} {
+		var u unix.Rusage
+		_ = unix.Getrusage(who, &u)
+		total += time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	}
+	return total
+}
