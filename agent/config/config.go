@@ -92,6 +92,10 @@ func (f *File) Reload() {
 func (f *File) Run(ctx context.Context) {
 	dir := watchDirectory(filepath.Dir(f.path), f.log)
 	defer dir.close()
+	f.follow(ctx, dir)
+}
+
+func (f *File) follow(ctx context.Context, dir *directory) {
 	for {
 		watched := dir.ensure()
 		f.load()

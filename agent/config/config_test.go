@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/fsnotify/fsnotify"
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -42,6 +44,13 @@ func follow(t *testing.T, path string) followed {
 	return followed{File: f, t: t, path: path, log: log}
 }
 
+// followEvents is follow for virtual time, in which inotify cannot be used.
+func followEvents(t *testing.T, path string, events <-chan fsnotify.Event) followed {
+	f := New(path, refuseInit, slog.New(slog.DiscardHandler))
+	go f.follow(t.Context(), &directory{events: events})
+	return followed{File: f, t: t, path: path}
+}
+
 // refuseInit refuses a configuration with the command init.
 func refuseInit(c reclaim.Config) error {
 	if slices.Contains(c.MatchArgvSubstrings, "init") {
@@ -52,15 +61,15 @@ func refuseInit(c reclaim.Config) error {
 
 func TestFile_SkipsWhatCheckRefusesUnlessNothingIsLeft(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "reclaim.toml")
-	require.NoError(t, os.WriteFile(path, []byte(java), 0o600))
+	replace(t, path, java)
 	f := follow(t, path)
 	f.wantCommand("java")
-	require.NoError(t, os.WriteFile(path, []byte("match_argv_substrings = ['init']\n"), 0o600))
+	replace(t, path, "match_argv_substrings = ['init']\n")
 	s := f.next()
 	require.ErrorContains(t, s.Fault, "matches PID 1")
 	require.Equal(t, []string{"java"}, s.Config.MatchCommands)
 
-	require.NoError(t, os.WriteFile(path, []byte(idea+"match_argv_substrings = ['init']\n"), 0o600))
+	replace(t, path, idea+"match_argv_substrings = ['init']\n")
 	f.wantCommand("idea")
 	require.Contains(t, f.log.String(), ":2: matches PID 1 (skipped)")
 }
@@ -129,7 +138,12 @@ func TestFile_DetectsEveryKindOfReplacement(t *testing.T) {
 			f := follow(t, path)
 			f.wantCommand("java")
 			change(t, path)
-			f.wantCommand("idea")
+			s := f.next()
+			for s.Config.Inert() { // on a busy machine, the change can take longer than readDelay
+				s = f.next()
+			}
+			require.NoError(t, s.Fault)
+			require.Equal(t, []string{"idea"}, s.Config.MatchCommands)
 		})
 	}
 }
@@ -153,22 +167,50 @@ func TestFile_DetectsAReplacedSymlink(t *testing.T) {
 }
 
 func TestFile_IsInertWhileMissing(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "not-yet", "reclaim.toml")
-	f := follow(t, path)
-	s := f.next()
-	require.NoError(t, s.Fault)
-	require.False(t, s.Present)
-	require.True(t, s.Config.Inert())
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "not-yet", "reclaim.toml")
+		f := followEvents(t, path, nil)
+		s := f.next()
+		require.NoError(t, s.Fault)
+		require.False(t, s.Present)
+		require.True(t, s.Config.Inert())
 
-	require.NoError(t, os.Mkdir(filepath.Dir(path), 0o755))
-	write(t, path, java)
-	f.wantCommand("java")
+		require.NoError(t, os.Mkdir(filepath.Dir(path), 0o755))
+		write(t, path, java)
+		f.wantCommand("java")
 
-	require.NoError(t, os.RemoveAll(filepath.Dir(path)))
-	require.False(t, f.next().Present)
-	require.NoError(t, os.Mkdir(filepath.Dir(path), 0o755))
-	write(t, path, idea)
-	f.wantCommand("idea")
+		require.NoError(t, os.RemoveAll(filepath.Dir(path)))
+		require.False(t, f.next().Present)
+		require.NoError(t, os.Mkdir(filepath.Dir(path), 0o755))
+		write(t, path, idea)
+		f.wantCommand("idea")
+	})
+}
+
+func TestDirectory_IsWatchedWhileItExists(t *testing.T) {
+	dir := watchDirectory(filepath.Join(t.TempDir(), "not-yet"), slog.New(slog.DiscardHandler))
+	defer dir.close()
+	for range 2 {
+		require.False(t, dir.ensure())
+		require.NoError(t, os.Mkdir(dir.path, 0o755))
+		require.True(t, dir.ensure())
+		require.NoError(t, os.Remove(dir.path))
+		require.True(t, (<-dir.events).Has(fsnotify.Remove))
+	}
+}
+
+func TestFile_DoesNotReadATruncatedFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path, events := filepath.Join(t.TempDir(), "reclaim.toml"), make(chan fsnotify.Event)
+		write(t, path, java)
+		f := followEvents(t, path, events)
+		f.wantCommand("java")
+		write(t, path, "")
+		events <- fsnotify.Event{}
+		<-time.After(readDelay / 2)
+		write(t, path, idea)
+		f.wantCommand("idea")
+	})
 }
 
 func TestFile_KeepsTheLastValidConfiguration(t *testing.T) {
@@ -177,13 +219,13 @@ func TestFile_KeepsTheLastValidConfiguration(t *testing.T) {
 	f := follow(t, path)
 	f.wantCommand("java")
 
-	write(t, path, bad)
+	replace(t, path, bad)
 	s := f.next()
 	require.ErrorContains(t, s.Fault, path+":1: match_commands:")
 	require.Equal(t, []string{"java"}, s.Config.MatchCommands)
 	require.Equal(t, 1, strings.Count(f.log.String(), "configuration refused"))
 
-	write(t, path, java)
+	replace(t, path, java)
 	f.wantCommand("java")
 }
 

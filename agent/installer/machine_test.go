@@ -16,6 +16,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/agent/installer/hostfs"
 	"5spot.finos.org/node-reclaim/agent/installer/systemd/systemdtest"
+	"5spot.finos.org/node-reclaim/agent/proctest"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	unitfile "5spot.finos.org/node-reclaim/systemd"
 )
@@ -24,6 +25,11 @@ const (
 	java  = "match_commands = [\"java\"]\n"
 	steam = "match_commands = [\"steam\"]\n"
 )
+
+func TestMain(m *testing.M) {
+	proctest.TempDirsInMemory()
+	m.Run()
+}
 
 // machine is a host in a directory, with a fake systemd.
 type machine struct {

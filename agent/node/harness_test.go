@@ -4,10 +4,12 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/url"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/clock"
@@ -94,22 +96,50 @@ func await(t *testing.T, l *Link, s Standing) View {
 	}
 }
 
-// wire is a TCP relay to the API server. It can simulate a network failure, in which open
-// connections stay open without an answer.
-type wire struct {
-	net.Listener
-	to  string
-	mu  sync.Mutex
-	cut chan struct{}
+// eventually repeats requests until they have the expected result. The client closes its connection
+// if a busy API server is silent for two seconds.
+func eventually(t *testing.T, requests func(*assert.CollectT)) {
+	t.Helper()
+	require.EventuallyWithT(t, requests, waitTimeout, 100*time.Millisecond)
 }
 
-func newWire(t *testing.T, to string) *wire {
+// annotate changes the Node, and returns it as it was read and as it was written.
+func annotate(t *testing.T, l *Link) (read, written Node) {
 	t.Helper()
+	eventually(t, func(check *assert.CollectT) {
+		var err error
+		read, err = l.Get(t.Context())
+		require.NoError(check, err)
+		change := map[string]string{"5spot.finos.org/test": read.ResourceVersion}
+		written, err = l.Annotate(t.Context(), read, change)
+		require.NoError(check, err)
+		require.Subset(check, written.Annotations, change)
+	})
+	return read, written
+}
+
+// wire is a TCP relay to the API server. It can simulate an outage, and a network failure in which
+// open connections stay open without an answer.
+type wire struct {
+	net.Listener
+	to   string
+	mu   sync.Mutex
+	cut  chan struct{}
+	open []net.Conn
+	down bool
+}
+
+// newWire puts a wire between a host and its API server.
+func newWire(t *testing.T, h *host) *wire {
+	t.Helper()
+	server, err := url.Parse(h.Kubelet.Host)
+	require.NoError(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	w := &wire{Listener: l, to: to, cut: make(chan struct{})}
+	w := &wire{Listener: l, to: server.Host, cut: make(chan struct{})}
 	go w.serve()
 	t.Cleanup(func() { _ = l.Close() })
+	require.NoError(t, h.Join("https://"+l.Addr().String()))
 	return w
 }
 
@@ -119,21 +149,37 @@ func (w *wire) serve() {
 		if err != nil {
 			return
 		}
-		far, err := net.Dial("tcp", w.to)
-		if err != nil {
-			_ = near.Close()
-			continue
+		if !w.connect(near) { // client-go would retry for ten seconds if the connection were only closed
+			_, _ = io.WriteString(near, "no backend\n")
+			go func() { _, _ = io.Copy(io.Discard, near); _ = near.Close() }()
 		}
-		cut := w.current()
-		go relay(near, far, cut)
-		go relay(far, near, cut)
 	}
 }
 
-func (w *wire) current() chan struct{} {
+func (w *wire) connect(near net.Conn) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.cut
+	if w.down {
+		return false
+	}
+	far, err := net.Dial("tcp", w.to)
+	if err != nil {
+		return false
+	}
+	w.open = append(w.open, near)
+	go relay(near, far, w.cut)
+	go relay(far, near, w.cut)
+	return true
+}
+
+// setDown closes all connections, and rejects new ones while down is true.
+func (w *wire) setDown(down bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, c := range w.open {
+		_ = c.Close()
+	}
+	w.open, w.down = nil, down
 }
 
 // goDead stops forwarding on every open connection. New connections work.

@@ -3,7 +3,6 @@ package node
 import (
 	"bufio"
 	"encoding/json"
-	"net/url"
 	"os"
 	"strings"
 	"testing"
@@ -36,8 +35,8 @@ func TestLink(t *testing.T) {
 		{"a removed and restored kubeconfig is detected", followsTheKubeconfig},
 		{"a credential that is refused is not an outage", tellsRefusal},
 		{"a rotated certificate is used", followsRotation},
-		{"a dead connection makes one attempt fail", leavesADeadConnection},
-		{"the Node is followed after an outage", survivesAnOutage}, // the last: it stops the API server
+		{"a dead connection is replaced", leavesADeadConnection},
+		{"the Node is followed after an outage", survivesAnOutage},
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(t, c) })
 	}
@@ -81,35 +80,36 @@ func noticesConflicts(t *testing.T, c *cluster) {
 	h := c.host(t, "ws-3")
 	n := h.register()
 	l := h.link()
-	v := await(t, l, Present)
-	written, err := l.Annotate(t.Context(), v.Node, mark)
-	require.NoError(t, err)
-	require.Equal(t, "x", written.Annotations["5spot.finos.org/test"])
-	require.True(t, v.Node.Older(written))
-
-	_, err = l.Annotate(t.Context(), v.Node, mark)
-	require.ErrorIs(t, err, ErrConflict)
-	read, err := l.Get(t.Context())
-	require.NoError(t, err)
-	require.Equal(t, written, read)
+	await(t, l, Present)
+	before, written := annotate(t, l)
+	require.True(t, before.Older(written))
+	eventually(t, func(check *assert.CollectT) {
+		_, err := l.Annotate(t.Context(), before, mark)
+		require.ErrorIs(check, err, ErrConflict)
+		read, err := l.Get(t.Context())
+		require.NoError(check, err)
+		require.Equal(check, written, read)
+	})
 
 	require.NoError(t, c.admin.Delete(t.Context(), n))
 	await(t, l, Gone)
-	_, err = l.Annotate(t.Context(), read, mark)
-	require.ErrorIs(t, err, ErrGone)
+	eventually(t, func(check *assert.CollectT) {
+		_, err := l.Annotate(t.Context(), written, mark)
+		require.ErrorIs(check, err, ErrGone)
+	})
 }
 
 func tellsForbidden(t *testing.T, c *cluster) {
 	l := c.registered(t, "ws-4").link()
 	await(t, l, Present)
 	forbid(t, c)
-	require.EventuallyWithT(t, func(check *assert.CollectT) {
+	eventually(t, func(check *assert.CollectT) {
 		fresh, err := l.Get(t.Context())
 		require.NoError(check, err)
 		_, err = l.Annotate(t.Context(), fresh, map[string]string{"5spot.finos.org/forbidden": "x"})
 		require.ErrorIs(check, err, ErrForbidden)
 		require.ErrorContains(check, err, "not on a Sunday")
-	}, waitTimeout, 100*time.Millisecond)
+	})
 }
 
 // forbid creates an admission policy against an annotation, and waits until it is in force.
@@ -174,26 +174,25 @@ func followsRotation(t *testing.T, c *cluster) {
 	transport.CertCallbackRefreshDuration = 100 * time.Millisecond
 	h := c.registered(t, "ws-7")
 	l := h.link()
-	v := await(t, l, Present)
-	_, err := l.Annotate(t.Context(), v.Node, mark)
-	require.NoError(t, err)
-	before := credentialOfLastPatch(t, c, "ws-7")
+	await(t, l, Present)
+	annotate(t, l)
+	var before string // the audit log is written after the answer
+	eventually(t, func(check *assert.CollectT) { before = credentialOfLastPatch(check, c, "ws-7") })
 
 	rotated, err := c.Node("ws-7")
 	require.NoError(t, err)
 	require.NoError(t, h.UseCertificate(rotated.Config().CertData, rotated.Config().KeyData))
-	require.EventuallyWithT(t, func(check *assert.CollectT) {
+	eventually(t, func(check *assert.CollectT) {
 		n, err := l.Get(t.Context())
 		require.NoError(check, err)
 		_, err = l.Annotate(t.Context(), n, mark)
 		require.NoError(check, err)
-		require.NotEqual(check, before, credentialOfLastPatch(t, c, "ws-7"))
-	}, waitTimeout, 100*time.Millisecond)
+		require.NotEqual(check, before, credentialOfLastPatch(check, c, "ws-7"))
+	})
 }
 
 // credentialOfLastPatch returns the certificate of the last PATCH of a Node, from the audit log.
-func credentialOfLastPatch(t *testing.T, c *cluster, name string) string {
-	t.Helper()
+func credentialOfLastPatch(t require.TestingT, c *cluster, name string) string {
 	f, err := os.Open(c.AuditLog)
 	require.NoError(t, err)
 	defer f.Close()
@@ -215,35 +214,32 @@ func credentialOfLastPatch(t *testing.T, c *cluster, name string) string {
 
 func leavesADeadConnection(t *testing.T, c *cluster) {
 	h := c.registered(t, "ws-8")
-	server, err := url.Parse(h.Kubelet.Host)
-	require.NoError(t, err)
-	w := newWire(t, server.Host)
-	require.NoError(t, h.Join("https://"+w.Addr().String()))
+	w := newWire(t, h)
 	l := h.link()
 	v := await(t, l, Present)
 
 	w.goDead()
-	_, err = l.Annotate(t.Context(), v.Node, mark)
+	_, err := l.Annotate(t.Context(), v.Node, mark)
 	require.Error(t, err)
-	_, err = l.Annotate(t.Context(), v.Node, mark)
-	require.NoError(t, err, "the second attempt has a connection of its own")
+	annotate(t, l)
 	await(t, l, Present)
 }
 
 func survivesAnOutage(t *testing.T, c *cluster) {
-	l := c.registered(t, "ws-9").link()
+	h := c.registered(t, "ws-9")
+	w := newWire(t, h)
+	l := h.link()
 	before := await(t, l, Present)
-	require.NoError(t, c.StopAPIServer())
+	w.setDown(true)
 	away := await(t, l, Away)
 	require.Equal(t, before.Node.UID, away.Node.UID, "what was last known still counts")
 	_, err := l.Annotate(t.Context(), away.Node, mark)
 	require.Error(t, err)
 	require.NotErrorIs(t, err, ErrNoCredential)
 
-	require.NoError(t, c.StartAPIServer())
-	v := await(t, l, Present)
-	_, err = l.Annotate(t.Context(), v.Node, mark)
-	require.NoError(t, err)
+	w.setDown(false)
+	await(t, l, Present)
+	annotate(t, l)
 }
 
 func ptr[T any](v T) *T { return &v }

@@ -31,6 +31,12 @@ func awaitSweep(t *testing.T, r *Reader, pid int) {
 	require.Eventually(t, func() bool { return sweep(t, r, substrings("com.example.Main")) == pid }, time.Minute, time.Millisecond)
 }
 
+// awaitBlocked waits until n reads are blocked. Those that were only slow return in the meantime.
+func awaitBlocked(t *testing.T, fs *FS, n int) {
+	t.Helper()
+	require.Eventually(t, func() bool { return fs.Blocked() == n }, time.Minute, time.Millisecond)
+}
+
 func TestCase19_AReadThatBlocks(t *testing.T) {
 	tree := proctest.NewTree(t)
 	tree.Add(9, proctest.Process{Comm: "tool"})
@@ -45,7 +51,7 @@ func TestCase19_AReadThatBlocks(t *testing.T) {
 	require.Equal(t, 1, blocked[9])
 	awaitSweep(t, r, 10)
 	require.Equal(t, 1, blocked[9], "reported once")
-	require.Equal(t, 1, fs.Blocked())
+	awaitBlocked(t, fs, 1)
 }
 
 func TestCase19_NameMatchesWhileArgumentsBlock(t *testing.T) {
@@ -82,7 +88,7 @@ func TestCase50_ManyProcessesWhoseArgumentsBlock(t *testing.T) {
 	r, _ := impatientReader(t, fs)
 	require.Zero(t, sweep(t, r, substrings("no such thing")))
 	awaitSweep(t, r, 200)
-	require.Equal(t, 32, fs.Blocked())
+	awaitBlocked(t, fs, 32)
 }
 
 func TestReader_ReadsAProcessAgainOnceItsReadReturns(t *testing.T) {
@@ -92,14 +98,14 @@ func TestReader_ReadsAProcessAgainOnceItsReadReturns(t *testing.T) {
 	fs := open(t, tree.Root)
 	r, _ := impatientReader(t, fs)
 	require.Zero(t, sweep(t, r, substrings("x")))
-	require.Equal(t, 1, fs.Blocked())
+	awaitBlocked(t, fs, 1)
 
 	w, err := os.OpenFile(filepath.Join(tree.Root, "9", "cmdline"), os.O_WRONLY, 0)
 	require.NoError(t, err)
 	_, err = w.WriteString("x")
 	require.NoError(t, err)
 	require.NoError(t, w.Close())
-	require.Eventually(t, func() bool { return fs.Blocked() == 0 }, time.Minute, time.Millisecond)
+	awaitBlocked(t, fs, 0)
 }
 
 func TestReader_LimitsBlockedThreads(t *testing.T) {

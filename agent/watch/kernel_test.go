@@ -4,16 +4,15 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -96,7 +95,13 @@ func TestObserverProcess(t *testing.T) {
 	}
 	o := New(Options{
 		Root: "/proc", Self: os.Getpid(), Clock: clock.RealClock{}, Log: slog.New(slog.DiscardHandler), Beat: func() {},
-		Dial: func(ctx context.Context) (Feed, error) { return procevents.Dial(ctx, receiveBuffer) },
+		Dial: func(ctx context.Context) (Feed, error) {
+			for { // the programs of other tests can fill a small buffer before the kernel has answered
+				if feed, err := procevents.Dial(ctx, receiveBuffer); !errors.Is(err, procevents.ErrOverflow) {
+					return feed, err
+				}
+			}
+		},
 	})
 	go func() { _ = o.Run(t.Context()) }()
 	o.Arm(commands(os.Getenv("OWNER")))
@@ -149,29 +154,31 @@ func (a *agent) finds(pid int) {
 
 func (a *agent) signal(s os.Signal) { require.NoError(a.t, a.cmd.Process.Signal(s)) }
 
-// cpu returns the CPU time that the agent has used.
-func (a *agent) cpu() time.Duration {
-	stat, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(a.cmd.Process.Pid), "stat"))
-	require.NoError(a.t, err)
-	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-	user, err := strconv.Atoi(fields[11])
-	require.NoError(a.t, err)
-	system, err := strconv.Atoi(fields[12])
-	require.NoError(a.t, err)
-	return time.Duration(user+system) * 10 * time.Millisecond // ticks of USER_HZ
+// stopWhenSubscribed sends SIGSTOP once the agent is armed and receives events.
+func (a *agent) stopWhenSubscribed() {
+	a.t.Helper()
+	require.Equal(a.t, ModeConnector, a.mode().Name)
+	a.until("its first sweep", func(l line) bool { return l.Counters.Sweeps > 0 })
+	a.signal(syscall.SIGSTOP)
 }
 
-// burst executes n programs as fast as a shell can, by replacing itself repeatedly on each
-// processor.
+// sleeps reports whether all threads of the agent sleep. One that spins is runnable, however little
+// CPU time it gets.
+func (a *agent) sleeps() bool {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", a.cmd.Process.Pid))
+	for _, thread := range threads {
+		if stat, _ := os.ReadFile(thread); !strings.Contains(string(stat), ") S ") {
+			return false
+		}
+	}
+	return len(threads) > 0
+}
+
+// burst executes n programs, with a shell that replaces itself repeatedly.
 func burst(t *testing.T, n int) {
 	t.Helper()
-	script := filepath.Join(t.TempDir(), "again")
-	require.NoError(t, os.WriteFile(script, []byte("#!/bin/dash\n[ \"$1\" = 0 ] || exec \"$0\" $(($1-1))\n"), 0o755))
-	var chains sync.WaitGroup
-	for range runtime.NumCPU() {
-		chains.Go(func() { _ = exec.Command(script, strconv.Itoa(n/runtime.NumCPU())).Run() })
-	}
-	chains.Wait()
+	const again = `[ "$1" = 0 ] || exec /bin/dash -c "$0" "$0" $(($1-1))`
+	require.NoError(t, exec.Command("/bin/dash", "-c", again, again, strconv.Itoa(n)).Run())
 }
 
 func TestCase21_AnotherPIDNamespace(t *testing.T) {
@@ -199,14 +206,15 @@ func TestCase23_AnotherNetworkNamespace(t *testing.T) {
 }
 
 func TestCase26_StoppedDuringABurstOfExecs(t *testing.T) {
-	// The default buffer may just hold 20,000 events. Half of it cannot.
-	a := startAgent(t, 0, procevents.ReceiveBuffer/2)
-	require.Equal(t, ModeConnector, a.mode().Name)
-	a.signal(syscall.SIGSTOP)
+	// The default buffer may just hold 20,000 events. Half of it cannot. Both are scaled down, because
+	// 20,000 programs take more than ten CPU seconds.
+	const scale = 40
+	a := startAgent(t, 0, procevents.ReceiveBuffer/2/scale)
+	a.stopWhenSubscribed()
 	stopped := time.Now()
-	burst(t, 10_000)
+	burst(t, 10_000/scale)
 	java := proctest.Sleeper(t, owner())
-	burst(t, 10_000)
+	burst(t, 10_000/scale)
 	<-time.After(3*time.Second - time.Since(stopped))
 	a.signal(syscall.SIGCONT)
 	a.finds(java.Pid)
@@ -222,16 +230,19 @@ func TestCase26_StoppedDuringABurstOfExecs(t *testing.T) {
 	require.NoError(t, java.Kill())
 
 	t.Run("Case 27 and then it does not spin", func(t *testing.T) {
-		before := a.cpu()
-		<-time.After(5 * time.Second)
-		require.Less(t, a.cpu()-before, 500*time.Millisecond, "in 5 s; spinning takes all of them")
+		inARow := 0 // one reading can miss a goroutine that moves to another thread
+		require.Eventually(t, func() bool {
+			if inARow++; !a.sleeps() {
+				inARow = 0
+			}
+			return inARow == 3
+		}, time.Minute, 10*time.Millisecond)
 	})
 }
 
 func TestCase28_ATinyReceiveBuffer(t *testing.T) {
 	a := startAgent(t, 0, 4096)
-	require.Equal(t, ModeConnector, a.mode().Name)
-	a.signal(syscall.SIGSTOP) // an agent that is quick enough never overflows
+	a.stopWhenSubscribed() // an agent that is quick enough never overflows
 	burst(t, 100)
 	java := proctest.Sleeper(t, owner())
 	burst(t, 100)

@@ -86,6 +86,16 @@ func (f *fixture) run() (end func()) {
 	return func() { cancel(); <-done }
 }
 
+// read repeats Read until it succeeds, because new rights take effect with a delay.
+func (f *fixture) read() (v View) {
+	f.t.Helper()
+	require.EventuallyWithT(f.t, func(c *assert.CollectT) {
+		v = f.Read(f.t.Context())
+		require.NoError(c, v.Fault)
+	}, waitTimeout, poll)
+	return v
+}
+
 func ownNode() *corev1.Node {
 	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", Labels: map[string]string{"a": "1"}}}
 }
@@ -106,11 +116,10 @@ func ownConfig() *corev1.ConfigMap {
 
 func TestCluster_OnAnAPIServer(t *testing.T) {
 	f := newFixture(t)
-	v := f.Read(t.Context())
-	require.NoError(t, v.Fault)
+	v := f.read()
 	require.Equal(t, []Sight{Absent, Absent, Absent}, []Sight{v.Node.Sight, v.DaemonSet.Sight, v.ConfigMap.Sight})
 	since := v.Node.AbsentSince
-	v = f.Read(t.Context())
+	v = f.read()
 	require.Equal(t, since, v.Node.AbsentSince, "missed since the first time")
 	require.True(t, v.Node.At.After(since))
 
@@ -121,8 +130,7 @@ func TestCluster_OnAnAPIServer(t *testing.T) {
 	f.create(ownConfig())
 	n.Status.NodeInfo.MachineID = "id"
 	require.NoError(t, f.admin.Status().Update(t.Context(), n))
-	v = f.Read(t.Context())
-	require.NoError(t, v.Fault)
+	v = f.read()
 	require.Equal(t, "id", v.Node.MachineID)
 	require.Equal(t, string(n.UID), v.Node.UID)
 	require.True(t, v.DaemonSet.Selects(v.Node.Labels))
