@@ -65,6 +65,7 @@ func (h *host) cleanUp(t *testing.T, machine string) {
 }
 
 func TestCleanUp_KillsThePodsThenStopsThenResets(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newLentHost(t, path)
 		h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
@@ -85,6 +86,7 @@ func TestCleanUp_KillsThePodsThenStopsThenResets(t *testing.T) {
 }
 
 func TestCleanUp_FindsPodsBelowCgroupRootOfProfile(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		for root, group := range map[string]string{
 			"/":           "kubepods.slice",
@@ -102,6 +104,7 @@ func TestCleanUp_FindsPodsBelowCgroupRootOfProfile(t *testing.T) {
 }
 
 func TestCleanUp_KeepsPodsOfOwnerInSharedCgroup(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		const pods = "sys/fs/cgroup/pids/kubepods.slice/"
 		h := newLentHost(t, path)
@@ -116,58 +119,55 @@ func TestCleanUp_KeepsPodsOfOwnerInSharedCgroup(t *testing.T) {
 
 // The kubelet can restart a pod between the first kill and its own end.
 func TestCleanUp_KillsAgainWhenK0sHasStopped(t *testing.T) {
-	onEachShell(t, func(t *testing.T, path string) {
-		h := newLentHost(t, path)
-		h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
-		h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
-		h.program(t, "systemctl", fmt.Sprintf("cd %s/sys/fs/cgroup/lent/kubepods && mv cgroup.kill first && : >cgroup.kill", h.root))
-		h.cleanUp(t, "ws-1")
-		require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/lent/kubepods/first"))
-		require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
-	})
+	t.Parallel()
+	h := newLentHost(t, os.Getenv("PATH"))
+	h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
+	h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
+	h.program(t, "systemctl", fmt.Sprintf("cd %s/sys/fs/cgroup/lent/kubepods && mv cgroup.kill first && : >cgroup.kill", h.root))
+	h.cleanUp(t, "ws-1")
+	require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/lent/kubepods/first"))
+	require.Equal(t, "1\n", h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
 }
 
 func TestCleanUp_KeepsK0sOfOtherMachine(t *testing.T) {
-	onEachShell(t, func(t *testing.T, path string) {
-		for _, machine := range []string{"ws", "ws-10", "s-1"} {
-			h := newLentHost(t, path)
-			h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
-			h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
-			h.cleanUp(t, machine)
-			require.Empty(t, h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
-			require.NoFileExists(t, filepath.Join(h.root, "calls"))
-		}
-	})
+	t.Parallel()
+	for _, machine := range []string{"ws", "ws-10", "s-1"} {
+		h := newLentHost(t, os.Getenv("PATH"))
+		h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
+		h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
+		h.cleanUp(t, machine)
+		require.Empty(t, h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
+		require.NoFileExists(t, filepath.Join(h.root, "calls"))
+	}
 }
 
 // An owner can have a k0s worker. k0smotron labels only its own.
 func TestCleanUp_KeepsK0sOfOwner(t *testing.T) {
-	onEachShell(t, func(t *testing.T, path string) {
-		h := newLentHost(t, path)
-		h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "k0smotron.io/machine-name=ws-1,", "", 1))
-		h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
-		h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
-		h.cleanUp(t, "ws-1")
-		require.Empty(t, h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
-		require.NoFileExists(t, filepath.Join(h.root, "calls"))
-	})
+	t.Parallel()
+	h := newLentHost(t, os.Getenv("PATH"))
+	h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "k0smotron.io/machine-name=ws-1,", "", 1))
+	h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
+	h.write(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill", "")
+	h.cleanUp(t, "ws-1")
+	require.Empty(t, h.read(t, "sys/fs/cgroup/lent/kubepods/cgroup.kill"))
+	require.NoFileExists(t, filepath.Join(h.root, "calls"))
 }
 
 // A machine that never joined may run the owner's own Kubernetes, whose pods are in the same
 // cgroups.
 func TestCleanUp_WithoutK0sKillsNothing(t *testing.T) {
-	onEachShell(t, func(t *testing.T, path string) {
-		h := newLentHost(t, path)
-		require.NoError(t, os.Remove(filepath.Join(h.root, unitPath)))
-		h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
-		h.write(t, "sys/fs/cgroup/kubepods/cgroup.kill", "")
-		h.cleanUp(t, "ws-1")
-		require.Empty(t, h.read(t, "sys/fs/cgroup/kubepods/cgroup.kill"))
-		require.Equal(t, "5spot-reclaim-agent uninstall\n", h.read(t, "calls"))
-	})
+	t.Parallel()
+	h := newLentHost(t, os.Getenv("PATH"))
+	require.NoError(t, os.Remove(filepath.Join(h.root, unitPath)))
+	h.write(t, "sys/fs/cgroup/cgroup.controllers", "pids\n")
+	h.write(t, "sys/fs/cgroup/kubepods/cgroup.kill", "")
+	h.cleanUp(t, "ws-1")
+	require.Empty(t, h.read(t, "sys/fs/cgroup/kubepods/cgroup.kill"))
+	require.Equal(t, "5spot-reclaim-agent uninstall\n", h.read(t, "calls"))
 }
 
 func TestCleanUp_KillsOnlyShimsOfK0s(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newLentHost(t, path)
 		shim := func(socket string) *exec.Cmd {
@@ -187,6 +187,7 @@ func TestCleanUp_KillsOnlyShimsOfK0s(t *testing.T) {
 // TestCleanUp_KillsRealProcesses uses the cgroup hierarchies of this machine: version 1, 2 or both.
 // One group in each is used as the root.
 func TestCleanUp_KillsRealProcesses(t *testing.T) {
+	t.Parallel()
 	proctest.NeedRoot(t)
 	hierarchies := map[string]string{"/sys/fs/cgroup": "", "/sys/fs/cgroup/unified": "", "/sys/fs/cgroup/pids": "pids"}
 	tested := 0
@@ -231,7 +232,7 @@ func startIn(t *testing.T, top string, groups []string) (processes []*exec.Cmd) 
 
 func sleeper(t *testing.T) *exec.Cmd {
 	t.Helper()
-	process := exec.Command("sleep", "60")
+	process := exec.Command("sleep", "3600")
 	require.NoError(t, process.Start())
 	t.Cleanup(func() { _ = process.Process.Kill(); _ = process.Wait() })
 	return process

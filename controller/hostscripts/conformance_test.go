@@ -13,13 +13,17 @@ import (
 )
 
 // TestJoinScript_MatchesConformanceTable skips pods and components of the node, because none of
-// them run before the machine has joined.
+// them run before the machine has joined. With -short it runs only the rows of numbered cases.
 func TestJoinScript_MatchesConformanceTable(t *testing.T) {
+	t.Parallel()
 	rows, err := table.Read("../../testdata/conformance/table.tsv")
 	require.NoError(t, err)
 	onEachShell(t, func(t *testing.T, path string) {
 		for _, row := range rows {
 			if row["rule"] == "pod" || row["rule"] == "machinery" && !reclaim.IsMachinery(row["comm"]) {
+				continue
+			}
+			if testing.Short() && row["case"] == "-" {
 				continue
 			}
 			h := newHost(t, path)

@@ -23,7 +23,7 @@ const (
 func (h *host) guard(t *testing.T, mode string, answers ...string) (status int) {
 	t.Helper()
 	h.write(t, "answers", strings.Join(answers, "\n")+"\n")
-	h.program(t, "curl", "head -n 1 answers")
+	h.program(t, "curl", `read -r answer <answers; printf "%s\n" "$answer"`)
 	h.program(t, "sleep", "sed -i 1d answers && [ -s answers ]")
 	status, output := h.sh(t, h.root+"/var/lib/5spot-host/guard.sh", mode, h.root)
 	t.Log(output)
@@ -38,28 +38,30 @@ func (h host) requireLent(t *testing.T, want bool, why string) {
 }
 
 func TestGuard_CleansOnlyIfNodeIsGone(t *testing.T) {
+	long(t)
+	t.Parallel()
 	thrice := func(answer string) []string { return []string{present, answer, answer, answer} }
-	onEachShell(t, func(t *testing.T, path string) {
-		for name, test := range map[string]struct {
-			answers []string
-			lent    bool
-		}{
-			"deleted":            {thrice(notFound), false},
-			"replaced":           {[]string{present, "", replaced}, false},
-			"outages":            {slices.Concat(thrice(""), thrice(forbidden), thrice(ofProxy), thrice(cutOff)), true},
-			"briefly missing":    {[]string{present, notFound, notFound, present, notFound}, true},
-			"not yet registered": {slices.Repeat([]string{notFound}, 12), true},
-		} {
-			h := newWorkstation(t, path)
-			h.lend(t, Join{Idle: true})
-			h.guard(t, "watch", test.answers...)
-			h.requireLent(t, test.lent, name)
-			require.False(t, h.has("etc/k0s.token"), name)
-		}
-	})
+	for name, test := range map[string]struct {
+		answers []string
+		lent    bool
+	}{
+		"deleted":            {thrice(notFound), false},
+		"replaced":           {[]string{present, "", replaced}, false},
+		"outages":            {slices.Concat(thrice(""), thrice(forbidden), thrice(ofProxy), thrice(cutOff)), true},
+		"briefly missing":    {[]string{present, notFound, notFound, present, notFound}, true},
+		"not yet registered": {slices.Repeat([]string{notFound}, 12), true},
+	} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.lend(t, Join{Idle: true})
+		h.guard(t, "watch", test.answers...)
+		h.requireLent(t, test.lent, name)
+		require.False(t, h.has("etc/k0s.token"), name)
+	}
 }
 
 func TestGuard_CleansIfAgentCannotReportProgram(t *testing.T) {
+	long(t)
+	t.Parallel()
 	const matches, failed = "exit 3", `[ "$2" != is-active ]`
 	for name, test := range map[string]struct {
 		answer, agent, systemctl string
@@ -80,6 +82,7 @@ func TestGuard_CleansIfAgentCannotReportProgram(t *testing.T) {
 }
 
 func TestGuard_KeepsTokenUntilItIsUsed(t *testing.T) {
+	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
 	h.lend(t, Join{})
 	require.NoError(t, os.Remove(h.root+"/var/lib/k0s/kubelet.conf"))
@@ -88,6 +91,7 @@ func TestGuard_KeepsTokenUntilItIsUsed(t *testing.T) {
 }
 
 func TestGuard_StartsK0sAfterBootUnlessNodeIsGone(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newWorkstation(t, path)
 		h.lend(t, Join{Idle: true})
@@ -102,6 +106,7 @@ func TestGuard_StartsK0sAfterBootUnlessNodeIsGone(t *testing.T) {
 }
 
 func TestGuard_PreparesSliceOnCgroupV1(t *testing.T) {
+	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
 	require.NoError(t, os.Remove(h.root+"/sys/fs/cgroup/cgroup.controllers"))
 	h.touch(t, "etc/systemd/system/k3s.service", "sys/fs/cgroup/hugetlb/tasks", "sys/fs/cgroup/cpu/5spot.slice/cpu.idle")
@@ -115,20 +120,20 @@ func TestGuard_PreparesSliceOnCgroupV1(t *testing.T) {
 }
 
 func TestGuard_CompletesInterruptedCleanUp(t *testing.T) {
-	onEachShell(t, func(t *testing.T, path string) {
-		h := newWorkstation(t, path)
-		h.lend(t, Join{})
-		h.program(t, "k0s", "rm "+unitPath)
-		h.cleanUp(t, "ws-1")
-		require.True(t, h.has("var/lib/5spot-host/leaving"))
-		h.program(t, "k0s", reset)
-		require.Zero(t, h.guard(t, "watch", ""))
-		h.requireLent(t, false, "without the API server")
-		require.False(t, h.has("var/lib/k0s"))
-	})
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	h.program(t, "k0s", "rm "+unitPath)
+	h.cleanUp(t, "ws-1")
+	require.True(t, h.has("var/lib/5spot-host/leaving"))
+	h.program(t, "k0s", reset)
+	require.Zero(t, h.guard(t, "watch", ""))
+	h.requireLent(t, false, "without the API server")
+	require.False(t, h.has("var/lib/k0s"))
 }
 
 func TestGuard_FollowsWorkerProfile(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newWorkstation(t, path)
 		h.lend(t, Join{Idle: true})
@@ -142,6 +147,7 @@ func TestGuard_FollowsWorkerProfile(t *testing.T) {
 }
 
 func TestGuard_AsksForHostNameThatK0sStartedWith(t *testing.T) {
+	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
 	h.lend(t, Join{})
 	h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "--hostname-override=ws-1", "", 1))
@@ -153,6 +159,7 @@ func TestGuard_AsksForHostNameThatK0sStartedWith(t *testing.T) {
 }
 
 func TestGuard_KeepsUploadsOfNextAttemptWhileK0sRestarts(t *testing.T) {
+	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
 	h.lend(t, Join{})
 	require.Zero(t, h.guard(t, "before-k0s"))

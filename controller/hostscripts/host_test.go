@@ -6,10 +6,18 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/agent/proctest"
 )
+
+func TestMain(m *testing.M) {
+	proctest.TempDirsInMemory()
+	m.Run()
+}
 
 // host is a directory that is the root directory of a workstation, and the PATH of its shell.
 type host struct {
@@ -41,9 +49,22 @@ func shells(t *testing.T) map[string]string {
 	return paths
 }
 
+// onEachShell is for behaviour that depends on the shell or its tools, and for one run through each
+// script. Tests of further decisions use the sh of this machine.
 func onEachShell(t *testing.T, run func(t *testing.T, path string)) {
 	for shell, path := range shells(t) {
-		t.Run(shell, func(t *testing.T) { run(t, path) })
+		t.Run(shell, func(t *testing.T) {
+			t.Parallel()
+			run(t, path)
+		})
+	}
+}
+
+// long marks a test that lends and cleans several hosts, each of which starts hundreds of programs.
+func long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("lends several hosts: not run with -short")
 	}
 }
 
@@ -54,6 +75,7 @@ func newHost(t *testing.T, path string) host {
 	h.write(t, "etc/hostname", "ws-1\n")
 	h.write(t, "proc/1/comm", "systemd\n")
 	h.write(t, "proc/meminfo", "MemTotal:       33554432 kB\n")
+	h.program(t, "logger", "") // keeps the tests out of this machine's journal
 	return h
 }
 
@@ -70,6 +92,8 @@ func (h *host) program(t *testing.T, name, script string) {
 	t.Helper()
 	bin := filepath.Join(h.root, "usr/local/bin")
 	require.NoError(t, os.MkdirAll(bin, 0o750))
+	syscall.ForkLock.RLock() // a child of a parallel test would inherit the open file: "text file busy"
+	defer syscall.ForkLock.RUnlock()
 	require.NoError(t, os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\ncd "+h.root+"\n"+script), 0o700))
 	h.path = bin + ":" + strings.TrimPrefix(h.path, bin+":")
 }

@@ -41,6 +41,7 @@ func (h host) runs(t *testing.T, comm string, argv ...string) {
 }
 
 func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		if newHost(t, path).prefersApplets(t) {
 			return // its tools cannot be replaced
@@ -77,6 +78,7 @@ func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
 }
 
 func TestJoin_RefusesWithoutRequiredTool(t *testing.T) {
+	t.Parallel()
 	tools := []string{"tr", "sed", "timeout", "readlink", "awk", "grep", "xargs", "find"}
 	for _, tool := range tools {
 		bin := t.TempDir()
@@ -94,6 +96,7 @@ func TestJoin_RefusesWithoutRequiredTool(t *testing.T) {
 }
 
 func TestJoin_DoesNotEvaluateEntries(t *testing.T) {
+	t.Parallel()
 	entries := []string{"'; touch pwned; '", "$(touch pwned)", "`touch pwned`", "; touch pwned #", "*", "-n", `a\b\n`, "a  b", `"$0"`}
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newHost(t, path)
@@ -115,6 +118,7 @@ func TestJoin_DoesNotEvaluateEntries(t *testing.T) {
 }
 
 func TestJoin_ResetsPreviousK0sOfMachine(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newLentHost(t, path)
 		h.logged(t, "k0s", "rm -r srv/k0s "+unitPath)
@@ -127,28 +131,27 @@ func TestJoin_ResetsPreviousK0sOfMachine(t *testing.T) {
 }
 
 func TestJoin_KeepsK0sOfOtherMachine(t *testing.T) {
-	onEachShell(t, func(t *testing.T, path string) {
-		h := newLentHost(t, path)
-		h.write(t, unitPath, strings.Replace(installed, "machine-name=ws-1", "machine-name=ws-11", 1))
-		status, output := h.join(t)
-		require.Equal(t, StatusUnchecked, status, output)
-		require.Contains(t, output, "k0s of its owner or of another Machine")
-		require.NoFileExists(t, filepath.Join(h.root, "calls"))
-	})
+	t.Parallel()
+	h := newLentHost(t, os.Getenv("PATH"))
+	h.write(t, unitPath, strings.Replace(installed, "machine-name=ws-1", "machine-name=ws-11", 1))
+	status, output := h.join(t)
+	require.Equal(t, StatusUnchecked, status, output)
+	require.Contains(t, output, "k0s of its owner or of another Machine")
+	require.NoFileExists(t, filepath.Join(h.root, "calls"))
 }
 
 func TestJoin_RefusesIfK0sCannotBeReset(t *testing.T) {
-	onEachShell(t, func(t *testing.T, path string) {
-		h := newLentHost(t, path)
-		h.program(t, "k0s", "exit 1\n")
-		status, output := h.join(t)
-		require.Equal(t, StatusUnchecked, status, output)
-		require.Contains(t, output, "k0s reset failed")
-	})
+	t.Parallel()
+	h := newLentHost(t, os.Getenv("PATH"))
+	h.program(t, "k0s", "exit 1\n")
+	status, output := h.join(t)
+	require.Equal(t, StatusUnchecked, status, output)
+	require.Contains(t, output, "k0s reset failed")
 }
 
 // The shells that k0smotron starts must not prevent the join, whatever killIfCommands contains.
 func TestJoin_IgnoresItsOwnProcesses(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		if strings.HasSuffix(t.Name(), "busybox") {
 			return // BusyBox's timeout has a child process with the same arguments, which is no ancestor of the script
@@ -163,6 +166,7 @@ func TestJoin_IgnoresItsOwnProcesses(t *testing.T) {
 
 // Starting programs for each process takes minutes on a host with 10,000 of them.
 func TestJoin_ReadsOnlyCandidatesOneByOne(t *testing.T) {
+	t.Parallel()
 	h := newHost(t, os.Getenv("PATH"))
 	h.logged(t, "readlink", "")
 	for pid := 1000; pid < 1200; pid++ {
@@ -176,6 +180,7 @@ func TestJoin_ReadsOnlyCandidatesOneByOne(t *testing.T) {
 }
 
 func TestJoin_ComputesMemoryReserve(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		for _, test := range []struct {
 			gibibytes     int

@@ -11,6 +11,7 @@ import (
 )
 
 func TestCleanUp_PodCannotNameOwnersFiles(t *testing.T) {
+	t.Parallel()
 	const container, plugin = "var/lib/k0s/containerd/1/fs/", "opt/cni/bin/macvlan"
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newWorkstation(t, path)
@@ -27,6 +28,7 @@ func TestCleanUp_PodCannotNameOwnersFiles(t *testing.T) {
 }
 
 func TestCleanUp_DoesNotWaitForPipeOfPod(t *testing.T) {
+	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
 	h.lend(t, Join{})
 	h.runPods(t)
@@ -37,6 +39,7 @@ func TestCleanUp_DoesNotWaitForPipeOfPod(t *testing.T) {
 }
 
 func TestCleanUp_SparesK0sInOwnersContainer(t *testing.T) {
+	t.Parallel()
 	h := newLentHost(t, os.Getenv("PATH"))
 	shim := exec.CommandContext(t.Context(), "sleep", "3600")
 	require.NoError(t, shim.Start())
@@ -50,6 +53,8 @@ func TestCleanUp_SparesK0sInOwnersContainer(t *testing.T) {
 }
 
 func TestJoin_RefusesDirectoriesOfOwnersCluster(t *testing.T) {
+	long(t)
+	t.Parallel()
 	for says, owners := range map[string][]string{
 		"a k0s of its owner":        {"run/k0s/status.sock", "var/lib/k0s/kubelet.conf"}, // started without a service
 		"remove --kubelet-root-dir": {"etc/systemd/system/k3s.service"},

@@ -52,7 +52,7 @@ func (h host) lend(t *testing.T, join Join) {
 	flags := h.expand(t, "--hostname-override=ws-1 "+CgroupFlags+" --system-reserved=memory="+ReservedMemory)
 	h.write(t, unitPath, "ExecStart="+h.root+"/usr/local/bin/k0s worker --kubelet-extra-args="+
 		strings.ReplaceAll(flags, " ", `\x20`)+" --labels=k0smotron.io/machine-name=ws-1\n")
-	h.write(t, "var/lib/k0s/kubelet.conf", "    server: https://127.0.0.1:1\n")
+	h.write(t, "var/lib/k0s/kubelet.conf", "    server: https://127.0.0.1:1\n    client-certificate: kubelet.pem\n    client-key: kubelet.pem\n")
 	h.write(t, sandboxes, "\x00\""+sandboxID+"\"\x00/var/run/netns/cni-pod\x00")
 }
 
@@ -83,6 +83,7 @@ func (h host) runPods(t *testing.T) {
 }
 
 func TestCleanUp_LeavesHostAsFound(t *testing.T) {
+	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newWorkstation(t, path)
 		h.touch(t, "run/netns/cni-podman", "etc/cni/net.d/10-calico.conflist", "var/lib/k0s/images/airgap.tar")
@@ -101,31 +102,32 @@ func TestCleanUp_LeavesHostAsFound(t *testing.T) {
 }
 
 func TestCleanUp_KeepsWhatOwnerAddedMeanwhile(t *testing.T) {
-	onEachShell(t, func(t *testing.T, path string) {
-		for _, owners := range [][]string{
-			{"sys/class/net/podman0", "run/netns/cni-podman", "opt/cni/bin/macvlan", "var/lib/cni/networks/net/10.244.0.3", "etc/5spot/keep"},
-			{"etc/systemd/system/k3s.service", "var/log/pods/default_b_b-2/0.log", "var/lib/kubelet/device-plugins/kubelet.sock", "opt/cni/bin/bridge"},
-			{"etc/systemd/system/k0scontroller.service", "var/lib/k0s/etcd/db"},
-		} {
-			h := newWorkstation(t, path)
-			h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n")
-			h.lend(t, Join{Idle: true})
-			h.runPods(t)
-			h.touch(t, owners...)
-			h.write(t, "sys/fs/cgroup/kubepods.slice/owners.slice/cgroup.procs", "a process\n")
-			h.touch(t, "calls")
-			h.cleanUp(t, "ws-1")
-			for _, path := range owners {
-				require.True(t, h.has(path), path)
-			}
-			require.Equal(t, "1\n", h.read(t, "proc/sys/net/ipv4/conf/all/forwarding"))
-			require.NotContains(t, h.read(t, "calls"), "stop kubepods.slice\n")
-			require.False(t, h.has(unitPath) || h.has("var/lib/k0s/kubelet.conf") || h.has("var/log/pods/default_a_a-1"))
+	long(t)
+	t.Parallel()
+	for _, owners := range [][]string{
+		{"sys/class/net/podman0", "run/netns/cni-podman", "opt/cni/bin/macvlan", "var/lib/cni/networks/net/10.244.0.3", "etc/5spot/keep"},
+		{"etc/systemd/system/k3s.service", "var/log/pods/default_b_b-2/0.log", "var/lib/kubelet/device-plugins/kubelet.sock", "opt/cni/bin/bridge"},
+		{"etc/systemd/system/k0scontroller.service", "var/lib/k0s/etcd/db"},
+	} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n")
+		h.lend(t, Join{Idle: true})
+		h.runPods(t)
+		h.touch(t, owners...)
+		h.write(t, "sys/fs/cgroup/kubepods.slice/owners.slice/cgroup.procs", "a process\n")
+		h.touch(t, "calls")
+		h.cleanUp(t, "ws-1")
+		for _, path := range owners {
+			require.True(t, h.has(path), path)
 		}
-	})
+		require.Equal(t, "1\n", h.read(t, "proc/sys/net/ipv4/conf/all/forwarding"))
+		require.NotContains(t, h.read(t, "calls"), "stop kubepods.slice\n")
+		require.False(t, h.has(unitPath) || h.has("var/lib/k0s/kubelet.conf") || h.has("var/log/pods/default_a_a-1"))
+	}
 }
 
 func TestUploads_AreRemovedUnlessTheyAreTheOwners(t *testing.T) {
+	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
 	// The loop ends when the clock of the file system has advanced.
 	_, born := h.sh(t, "-c", `cd "$0"; until touch calls && [ calls -nt etc/hostname ]; do :; done; stat -c %W calls`, h.root)
@@ -147,6 +149,7 @@ func TestUploads_AreRemovedUnlessTheyAreTheOwners(t *testing.T) {
 }
 
 func TestCleanUp_RemovesOnlyFirewallRulesOfCluster(t *testing.T) {
+	t.Parallel()
 	const hostPort = ` CNI-HOSTPORT-DNAT -m comment --comment "dnat name: \"net\" id: \"` + sandboxID + `\"" -j CNI-DN-pod`
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newWorkstation(t, path)

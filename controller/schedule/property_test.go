@@ -14,7 +14,7 @@ import (
 )
 
 // TestSchedule_AgreesWithBruteForce compares every edge within two years with a list that is
-// computed minute by minute, for random schedules in zones with every kind of clock change. The
+// computed step by step, for random schedules in zones with every kind of clock change. The
 // brute force does not parse the schedule. It uses the sets from which the schedule was created.
 func TestSchedule_AgreesWithBruteForce(t *testing.T) {
 	zones := []string{"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kolkata", "Africa/Casablanca",
@@ -38,7 +38,11 @@ func TestSchedule_AgreesWithBruteForce(t *testing.T) {
 func requireSameEdges(t *testing.T, spec v1alpha1.Schedule, covered covers) {
 	t.Helper()
 	s := parsed(t, spec)
-	edges := bruteForce(s.zone, covered)
+	step := time.Minute
+	if spec.Cron == "" || strings.HasPrefix(spec.Cron, "* ") {
+		step = 15 * time.Minute // it covers whole hours, and all offsets are multiples of this
+	}
+	edges := bruteForce(s.zone, step, covered)
 	require.NotEmpty(t, edges, "%+v", spec)
 	for i := 0; i+2 < len(edges); i++ {
 		after := edges[i+1].Sub(edges[i])
@@ -59,11 +63,11 @@ func requireSameEdges(t *testing.T, spec v1alpha1.Schedule, covered covers) {
 }
 
 // bruteForce lists the instants at which coverage changes within two years.
-func bruteForce(zone *time.Location, covered covers) []time.Time {
+func bruteForce(zone *time.Location, step time.Duration, covered covers) []time.Time {
 	at := time.Date(2025, 12, 31, 22, 0, 0, 0, time.UTC)
 	end := at.AddDate(2, 0, 0)
 	var edges []time.Time
-	for state := covered(at.In(zone)); at.Before(end); at = at.Add(time.Minute) {
+	for state := covered(at.In(zone)); at.Before(end); at = at.Add(step) {
 		if covered(at.In(zone)) != state {
 			edges, state = append(edges, at), !state
 		}
