@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
@@ -40,13 +41,16 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	}
 	finds := func(level check.Level, patterns ...string) {
 		t.Helper()
-		out, err := fivespot("check", "-o=json")
-		var report check.Report
-		require.NoError(t, json.Unmarshal([]byte(out), &report))
-		require.Equal(t, level == check.Error, err != nil, out)
-		for _, pattern := range patterns {
-			require.Regexp(t, pattern, strings.ReplaceAll(fmt.Sprint(report.Findings), "} {", "\n"))
-		}
+		// Changes of roles and CRDs take effect with a delay, and a probe of a host can time out.
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			out, err := fivespot("check", "-o=json")
+			var report check.Report
+			require.NoError(c, json.Unmarshal([]byte(out), &report))
+			require.Equal(c, level == check.Error, err != nil, out)
+			for _, pattern := range patterns {
+				require.Regexp(c, pattern, strings.ReplaceAll(fmt.Sprint(report.Findings), "} {", "\n"))
+			}
+		}, 2*time.Minute, time.Second)
 	}
 	kubectl("create namespace lab")
 	require.NoError(t, stubk0smotron.CreateCluster(t.Context(), s.admin, client.ObjectKey{Namespace: "lab", Name: "child"}, cp.Kubeconfig))
