@@ -9,6 +9,7 @@ setup() {
 
 # read_one FILE prints the parsed values: entries quoted, lists and interval separated.
 read_one() {
+  trap - DEBUG # bats would record each command of the parser
   cd "$ROOT/testdata/config" && read_config "$1" && shown "${COMMANDS[@]}" && shown "${SUBSTRINGS[@]}" && echo "$INTERVAL_MS"
 }
 

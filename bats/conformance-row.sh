@@ -15,7 +15,7 @@ IFS=$'\t' read -r _ _ kind comm argv cgroup pid1_cgroup commands substrings verd
 
 overlay() {
   printf '%s' "$2" >"$directory/overlay.${1//\//.}"
-  mount --bind "$directory/overlay.${1//\//.}" "$1"
+  mount --no-mtab --bind "$directory/overlay.${1//\//.}" "$1"
 }
 
 overlay_decoded() {
@@ -28,13 +28,12 @@ make_process() {
   decode "$comm"
   local file=$directory/bin/$DECODED
   local program=$file
-  mkdir -p "$directory/bin"
   if [[ $exe != - ]]; then
     program=$directory/${exe##*/}
     program=${program% (deleted)}
     ln -s "$program" "$file"
   fi
-  cp "$idler" "$program"
+  ln "$idler" "$program"
   list "$argv"
   ((${#LIST[@]})) || LIST=(x)
   (exec -a "${LIST[0]}" "$file" "${LIST[@]:1}") &
@@ -47,8 +46,8 @@ make_process() {
 # make_zombie starts a process whose parent never reaps it, and kills it.
 make_zombie() {
   decode "$comm"
-  cp "$idler" "$directory/$DECODED"
-  cp "$idler" "$directory/parent"
+  ln "$idler" "$directory/$DECODED"
+  ln "$idler" "$directory/parent"
   bash -c '"$1" & echo "$!" >"$2"; exec "$3"' - "$directory/$DECODED" "$directory/pid" "$directory/parent" &
   eventually named $! parent
   pid=$(<"$directory/pid")
@@ -75,7 +74,7 @@ make_kernel_thread() {
 }
 
 make_kernel_helper() {
-  cp "$idler" "$directory/kthreadd"
+  ln "$idler" "$directory/kthreadd"
   "$directory/kthreadd" &
   local parent=$!
   eventually named "$parent" kthreadd
@@ -99,8 +98,8 @@ make_headless() {
 
 ask_tool() {
   printf 'match_commands = %s\nmatch_argv_substrings = %s\n' "$commands" "$substrings" >"$directory/reclaim.toml"
-  "$tool" --once --dry-run --config "$directory/reclaim.toml" >"$directory/out" 2>"$directory/err" || status=$?
-  answer=$(cat "$directory/out" "$directory/err")
+  "$tool" --once --dry-run --config "$directory/reclaim.toml" >"$directory/out" 2>&1 || status=$?
+  answer=$(<"$directory/out")
 }
 
 # is_right checks the exit code and the reason, in which '?' stands for each character that is not

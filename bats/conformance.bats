@@ -12,12 +12,11 @@ setup() {
   while IFS= read -r row; do
     number=$((number + 1))
     directory=$BATS_TEST_TMPDIR/$number
-    mkdir "$directory"
+    mkdir -p "$directory/bin"
     namespace "$BATS_TEST_DIRNAME/conformance-row.sh" "$IDLER" "$TOOL" "$directory" "$row" >"$directory/output" 2>&1 || {
       wrong=$((wrong + 1))
       echo "row $number, $(cut -f 2 <<<"$row"): $(<"$directory/output")"
     }
-    rm -r "$directory"
   done < <(tail -n +2 "$ROOT/testdata/conformance/table.tsv")
   [ "$number" -gt 100 ]
   [ "$wrong" -eq 0 ]

@@ -37,14 +37,22 @@ stub() {
 # calls NAME prints the recorded calls of a stub.
 calls() { cat "$BATS_TEST_TMPDIR/bin/$1.calls" 2>/dev/null || true; }
 
-# idler builds the program that tests run as a process, once per file, and sets IDLER.
+# idler builds the program that tests run as a process, unless run.sh has, and sets IDLER.
 idler() {
-  IDLER=$BATS_FILE_TMPDIR/idler
+  IDLER=${IDLER:-$BATS_FILE_TMPDIR/idler}
   [[ -x $IDLER ]] || (cd "$ROOT" && CGO_ENABLED=0 go build -ldflags '-s -w' -o "$IDLER" ./bats/idler)
 }
 
-# own NAME sets OWN to a name that no other process has, including those of a test run in parallel.
+# own NAME sets OWN to a name that no other visible process has.
 own() { OWN=$1-$$; }
+
+# patient sets TOOL to a copy that waits two minutes for pgrep, for tests whose result would change if
+# the tool gave up on it on a busy machine.
+patient() {
+  sed 's/^readonly STALL_SECONDS=[0-9]*/readonly STALL_SECONDS=120/' "$TOOL" >"$BATS_TEST_TMPDIR/tool"
+  TOOL=$BATS_TEST_TMPDIR/tool
+  chmod +x "$TOOL"
+}
 
 # public copies the tool and the configuration to a world-readable directory, and sets PUBLIC.
 public() {
@@ -90,7 +98,7 @@ start() { start_as "$BATS_TEST_TMPDIR/processes/$1" "$@"; }
 start_as() {
   local argv0=$1 file=$BATS_TEST_TMPDIR/processes/$2
   mkdir -p "${file%/*}"
-  [[ -e $file ]] || cp "$IDLER" "$file"
+  [[ -e $file ]] || ln "$IDLER" "$file"
   shift 2
   (exec -a "$argv0" "$file" "$@") 3>&- &
   STARTED=$!

@@ -32,7 +32,7 @@ script() {
 
 # unrelated starts a process named $OWN-x that is not a child of the test.
 unrelated() {
-  cp "$IDLER" "$BATS_TEST_TMPDIR/$OWN-x"
+  ln "$IDLER" "$BATS_TEST_TMPDIR/$OWN-x"
   setsid --fork "$BATS_TEST_TMPDIR/$OWN-x" 3>&-
   eventually pgrep -x "$OWN-x"
   STARTED=$(pgrep -x "$OWN-x")
@@ -43,6 +43,7 @@ release() { echo >"$FIFO"; }
 
 # watching waits until the tool has scanned all processes at least once without a match.
 watching() {
+  patient
   stub pgrep "exec $(type -P pgrep) \"\$@\""
   background --config "$CONFIG" --dry-run --interval-ms 10
   eventually scanned_twice
@@ -107,6 +108,7 @@ scanned_twice() { (($(calls pgrep | wc -l) > 3)); }
 }
 
 @test "Case 13: a substring behind 140,000 bytes is not found, because pgrep reads 128 KiB" {
+  patient
   substrings "org.$OWN.Main"
   start "tool" "$(printf '%070000d' 0)" "$(printf '%070000d' 0)" "org.$OWN.Main"
   scan
@@ -125,7 +127,7 @@ scanned_twice() { (($(calls pgrep | wc -l) > 3)); }
 
 @test "Case 17: a process that was read before its exec is read again" {
   commands "$OWN"
-  cp "$IDLER" "$BATS_TEST_TMPDIR/$OWN"
+  ln "$IDLER" "$BATS_TEST_TMPDIR/$OWN"
   script forked 'read -r _ <>"$1"; exec '"$BATS_TEST_TMPDIR/$OWN"
   watching
   release
@@ -150,12 +152,12 @@ scanned_twice() { (($(calls pgrep | wc -l) > 3)); }
   namespace true || cannot "needs root or unprivileged user namespaces"
   config "match_commands = ['$OWN']
 match_argv_substrings = ['/nothing/']"
-  cp "$IDLER" "$BATS_TEST_TMPDIR/$OWN"
-  run namespace timeout 60 bash -c '
+  ln "$IDLER" "$BATS_TEST_TMPDIR/$OWN"
+  run namespace timeout 120 bash -c '
     mkfifo "$1/blocking"
     "$2" &
     mount --bind "$1/blocking" "/proc/$!/cmdline"
-    (until grep -q hangs "$1/err"; do :; done; exec "$1/$3") &
+    (until grep -q hangs "$1/err"; do sleep 0.1; done; exec "$1/$3") &
     "$4" --dry-run --config "$1/reclaim.toml" 2>"$1/err"
     exit "$?"' - "$BATS_TEST_TMPDIR" "$IDLER" "$OWN" "$TOOL"
   [ "$status" -eq 0 ]

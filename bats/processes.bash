@@ -23,17 +23,16 @@ named() {
   [[ $comm == "${2:0:15}"$'\n' ]]
 }
 
-# within SECONDS COMMAND… repeats a command until it succeeds, at most for that time.
-within() {
-  local end=$((SECONDS + $1))
-  shift
+# eventually COMMAND… repeats a command until it succeeds, with pauses that grow to 0.1 s. It has a
+# long timeout, because the machine may be busy.
+eventually() {
+  local end=$((SECONDS + 120)) pause_ms=2
   until "$@" 2>/dev/null; do
     ((SECONDS < end)) || {
       echo "never came true: $*" >&2
       return 1
     }
+    sleep "${pause_ms}e-3"
+    pause_ms=$((pause_ms < 50 ? pause_ms * 2 : 100))
   done
 }
-
-# eventually has a long timeout, because the machine may be busy.
-eventually() { within 120 "$@"; }

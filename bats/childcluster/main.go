@@ -1,7 +1,8 @@
 // Command childcluster runs a control plane for tests in shell. It writes to the given directory:
 // the credentials of an administrator (admin.conf) and of the kubelets of two nodes (ws-1.conf,
 // ws-2.conf), a kubectl of the server's version, the configuration of a webhook that delays writes
-// of Nodes by 5 s (webhook.json), and finally a file named ready. It runs until SIGTERM.
+// of Nodes by 5 s (webhook.json), and finally a file named ready. It adds webhook-called once the
+// webhook is in force, and runs until SIGTERM.
 package main
 
 import (
@@ -9,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
@@ -46,8 +48,13 @@ func run(dir string) (err error) {
 	if err := provide(cp, webhook, dir); err != nil {
 		return err
 	}
-	<-end
-	return nil
+	select {
+	case <-webhook.Called():
+		err = os.WriteFile(filepath.Join(dir, "webhook-called"), nil, 0o600)
+		<-end
+	case <-end:
+	}
+	return err
 }
 
 // provide writes the files that the tests use.
