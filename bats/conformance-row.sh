@@ -94,6 +94,7 @@ make_child_of_pid_2() {
 make_headless() {
   make_process
   restat "$pid" 3 Z
+  restat "$pid" 20 2 # the idler may not have started its other threads yet
 }
 
 ask_tool() {

@@ -41,7 +41,7 @@ as() {
   kubectl --kubeconfig "$CLUSTER/$who.conf" --cache-dir "$CLUSTER/cache" "$@"
 }
 
-watch() { run --separate-stderr "$TOOL" --config "$CONFIG" --node-name ws-1 --kubeconfig "$CLUSTER/ws-1.conf" "$@"; }
+watch() { run --separate-stderr "$TOOL" --config "$CONFIG" --node-name ws-1 --kubeconfig "$CLUSTER/ws-1.conf"; }
 
 # annotation NAME prints an annotation of ws-1.
 annotation() { as admin get node ws-1 -o "jsonpath={.metadata.annotations.5spot\.finos\.org/reclaim-$1}"; }

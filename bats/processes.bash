@@ -16,11 +16,12 @@ list() {
   done
 }
 
-# named PID COMM reports whether the process has that command name, cut to 15 bytes.
+# named PID COMM reports whether the process has that command name, cut to 15 bytes, and
+# arguments. During an exec, the kernel sets the name first.
 named() {
   local comm
   IFS= read -r -d '' comm <"/proc/$1/comm" || true # it ends where the file does
-  [[ $comm == "${2:0:15}"$'\n' ]]
+  [[ $comm == "${2:0:15}"$'\n' ]] && read -r -d '' _ <"/proc/$1/cmdline"
 }
 
 # eventually COMMAND… repeats a command until it succeeds, with pauses that grow to 0.1 s. It has a
