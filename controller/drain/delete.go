@@ -34,7 +34,7 @@ func DeletePods(ctx context.Context, connection *childcluster.Connection, pods [
 	for i := range pods {
 		pod := &pods[i]
 		group.Go(func() {
-			if readsDisruption(pod) {
+			if ReadsDisruption(pod) {
 				waiting, marked := context.WithTimeout(ctx, markWaitLimit)
 				group.Go(func() {
 					defer marked()

@@ -34,9 +34,9 @@ const (
 // markTimeout limits the requests for the condition of one pod.
 const markTimeout = 3 * time.Second
 
-// readsDisruption reports whether a controller may read how the pod ended. Queueing systems track
+// ReadsDisruption reports whether a controller may read how the pod ended. Queueing systems track
 // pods without an owner by a finalizer.
-func readsDisruption(pod *metav1.PartialObjectMetadata) bool {
+func ReadsDisruption(pod *metav1.PartialObjectMetadata) bool {
 	owner := metav1.GetControllerOfNoCopy(pod)
 	if owner == nil {
 		return len(pod.Finalizers) > 0
@@ -86,7 +86,7 @@ func MarkRemaining(ctx context.Context, connection *childcluster.Connection, nod
 	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
 	var group sync.WaitGroup
 	for i := range pods {
-		if readsDisruption(&pods[i]) {
+		if ReadsDisruption(&pods[i]) {
 			group.Go(func() { ScheduleEnded.mark(ctx, connection, &pods[i], false) })
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // deleteMachine deletes the Machine and its infrastructure object, so that the provider cleans the
 // host.
 //
-// If the clean-up kills the processes of the pods, both happen in parallel. Otherwise the clean-up
+// If the clean-up kills the processes of the pods, that happens at once. Otherwise the clean-up
 // would stop the kubelet before it has killed them, so the pods first get up to PodKillWait to end.
 func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 	if s.steps.MachineDeletedAt != nil {
@@ -25,7 +25,7 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 		return errors.Join(err, s.cleared())
 	}
 	if machine != nil && capi.MadeToCleanPods(machine) {
-		return parallel(s.cleared, func() error { return r.deleteObjects(ctx, s, machine) })
+		return errors.Join(r.deleteObjects(ctx, s, machine), s.cleared())
 	}
 	podErr := s.cleared()
 	if s.steps.PodsGoneAt == nil && s.onChild() && r.within(s.steps.ObservedAt, r.PodKillWait) {

@@ -2,7 +2,10 @@ package emergency
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -12,7 +15,11 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/drain"
 )
+
+// headStartLimit is the longest time by which a slow management cluster can delay the deletes of pods.
+const headStartLimit = 250 * time.Millisecond
 
 // onChild reports whether there is a Node to remove and a connection to its cluster. If the cluster
 // is unreachable, deleteStrayNode removes the Node later.
@@ -35,19 +42,31 @@ func (r *Reconciler) handleNewNode(ctx context.Context, s *scope) {
 	s.steps.NodeUID, s.steps.CordonedAt, s.steps.NodeDeletedAt, s.steps.PodsGoneAt = node.UID, nil, nil, nil
 }
 
-// clearNode cordons the Node, unless it is deleted, and deletes its pods. The pods are deleted even
-// if the cordon fails.
-func (r *Reconciler) clearNode(ctx context.Context, s *scope, nodeDeleted bool) error {
+// startClearing cordons the Node, unless it is deleted, and deletes its pods, even if the cordon
+// fails. The returned function waits for both and can be called more than once.
+//
+// If the host's clean-up kills the pods, their deletes would only slow down the requests that start
+// it. They are then postponed until the function is called, at most for headStartLimit.
+func (r *Reconciler) startClearing(ctx context.Context, s *scope) (wait func() error) {
 	if !s.onChild() {
-		return nil
+		return func() error { return nil }
 	}
-	if nodeDeleted {
-		return r.deletePods(ctx, s, nodeDeleted)
+	headStart, end := context.WithTimeout(ctx, headStartLimit)
+	if s.recorded || drain.UsesVolumes(s.node(ctx)) || !r.hostKillsPods(ctx, s) {
+		end()
 	}
-	return parallel(
-		func() error { return r.cordon(ctx, s) },
-		func() error { return r.deletePods(ctx, s, nodeDeleted) },
-	)
+	var group sync.WaitGroup
+	var cordonErr, podErr error
+	nodeDeleted := s.steps.NodeDeletedAt != nil
+	if !nodeDeleted {
+		group.Go(func() { cordonErr = r.cordon(ctx, s) })
+	}
+	group.Go(func() { podErr = r.deletePods(ctx, s, nodeDeleted, headStart.Done()) })
+	return func() error {
+		end()
+		group.Wait()
+		return errors.Join(cordonErr, podErr)
+	}
 }
 
 // cordon cordons the Node once.

@@ -46,20 +46,19 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 	return ctrl.Result{}, r.storeResult(ctx, s)
 }
 
-// removeUrgently is the part of a removal that the owner waits for. Cordon and pods wait for
-// nothing. Node and Machine wait for the record and, in special cases, for three steps that make no
-// request otherwise.
+// removeUrgently is the part of a removal that the owner waits for. Cordon and pods depend on
+// no other step. Node and Machine wait for the record and, in special cases, for three steps that
+// make no request otherwise.
 func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duration, error) {
 	if !s.recorded {
 		r.deleting.Add(1)
 		defer r.deleting.Add(-1)
 	}
-	nodeDeleted := s.steps.NodeDeletedAt != nil
-	s.cleared = background(func() error { return r.clearNode(ctx, s, nodeDeleted) })
+	s.cleared = r.startClearing(ctx, s)
 	if err := r.storeRecord(ctx, s); err != nil {
 		return 0, errors.Join(err, s.cleared())
 	}
-	if !nodeDeleted && s.steps.MachineDeletedAt == nil {
+	if s.steps.NodeDeletedAt == nil && s.steps.MachineDeletedAt == nil {
 		if wait, err := await(ctx, s, r.awaitHost, r.awaitVolumes, r.awaitKubelet); wait > 0 || err != nil {
 			return wait, errors.Join(err, s.cleared())
 		}
@@ -85,16 +84,4 @@ func (r *Reconciler) completesDespite(ctx context.Context, s *scope, failure err
 	}
 	ctrl.LoggerFrom(ctx).Error(failure, "The Machine is deleted, but removing its Node or pods from the child cluster failed", "node", s.steps.NodeName)
 	return true
-}
-
-// background runs a function in a goroutine. The returned function waits for its error and can be
-// called more than once.
-func background(run func() error) (wait func() error) {
-	done := make(chan struct{})
-	var err error
-	go func() {
-		defer close(done)
-		err = run()
-	}()
-	return func() error { <-done; return err }
 }

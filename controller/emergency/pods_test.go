@@ -1,0 +1,48 @@
+package emergency
+
+import (
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestReclaim_PostponesPodDeletesOnlyIfTheHostKillsThePods(t *testing.T) {
+	const fast = 10 * time.Millisecond
+	for name, c := range map[string]struct {
+		change func(*fixture)
+		// write is the duration of a write to the management cluster.
+		write, want time.Duration
+	}{
+		"after record, Machine and RemoteMachine": {func(*fixture) {}, fast, 3 * fast},
+		"a slow management cluster":               {func(*fixture) {}, 5 * time.Second, headStartLimit},
+		"clean-up commands of the user":           {(*fixture).ownCleanUp, fast, 0},
+		"pods of a Job":                           {func(f *fixture) { f.podFinalizers = []string{"example.org/job"} }, fast, 0},
+		"volumes in use":                          {func(f *fixture) { f.node.Status.VolumesInUse = []corev1.UniqueVolumeName{"disk"} }, fast, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, began := newFixture(t, c.change), time.Now()
+				firstPodWrite := sync.OnceValue(time.Now)
+				f.intercept = func(n int, run func() error) error {
+					if strings.Contains(f.writes[n], "Pod") {
+						firstPodWrite()
+					}
+					return run()
+				}
+				r := f.reconciler()
+				r.Client = f.management.Writes(func(_ string, run func() error) error {
+					<-time.After(c.write)
+					return run()
+				})
+				f.reconcile(r)
+				require.Contains(t, strings.Join(f.writes, " "), "Pod")
+				require.Equal(t, c.want, firstPodWrite().Sub(began))
+			})
+		})
+	}
+}
