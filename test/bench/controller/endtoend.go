@@ -21,8 +21,8 @@ import (
 const (
 	endToEndRuns  = 20
 	peerRuns      = 5
-	endToEndP50   = 100 * time.Millisecond
-	endToEndP99   = 500 * time.Millisecond
+	endToEndP50   = 50 * time.Millisecond
+	endToEndP99   = 100 * time.Millisecond
 	ownersProgram = "bench-needle"
 )
 

@@ -15,6 +15,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/test/bench/report"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -41,14 +42,19 @@ type fleet struct {
 // lent is a ScheduledMachine with its Machine and Node, which have the same name.
 type lent struct{ cluster, name string }
 
-// start starts everything. This needs most of the benchmark's time.
-func (f *fleet) start(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{f.startControlPlanes, f.addClusters, f.startController, f.addMachines} {
-		if err := step(ctx); err != nil {
-			return err
+// started returns a measurement that first starts the fleet, unless it is running.
+func (f *fleet) started(measure report.Measurement) report.Measurement {
+	return func(ctx context.Context, scale float64) (report.Section, error) {
+		if f.controller != nil {
+			return measure(ctx, scale)
 		}
+		for _, step := range []func(context.Context) error{f.startControlPlanes, f.addClusters, f.startController, f.addMachines} {
+			if err := step(ctx); err != nil {
+				return report.Section{Title: "the fleet"}, err
+			}
+		}
+		return measure(ctx, scale)
 	}
-	return nil
 }
 
 func (f *fleet) startControlPlanes(ctx context.Context) error {

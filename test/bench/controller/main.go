@@ -21,6 +21,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/go-logr/logr"
@@ -47,15 +48,24 @@ func command(parent context.Context) (err error) {
 	out := flag.String("out", "docs/benchmarks/controller.md", "file to write")
 	accepted := flag.String("accepted", "test/bench/controller/accepted.tsv", "budgets that may be missed, with the reason")
 	scale := flag.Float64("scale", 1, "how much to measure, and on how many machines; below 1 is a trial run")
+	only := flag.String("only", "", "measure and print only this: exec, rest, burst, node or nodes")
 	flag.Parse()
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard()) // requests that are cancelled at the end of a section
 	f := &fleet{Environment: &testenv.Environment{}, perCluster: report.Scaled(perCluster, *scale), lost: lost}
 	defer func() { err = errors.Join(err, context.Cause(ctx), f.Stop()) }()
+	all := []report.Measurement{
+		func(ctx context.Context, scale float64) (report.Section, error) { return endToEnd(ctx, scale, lost) },
+		f.started(f.atRest), f.started(f.burst), f.started(f.removeFullNode), f.started(f.removeFullNodes),
+	}
+	if *only != "" {
+		n := slices.Index([]string{"exec", "rest", "burst", "node", "nodes"}, *only)
+		if n < 0 {
+			return fmt.Errorf("-only %s: see -help", *only)
+		}
+		all, *out = all[n:n+1], os.DevNull
+	}
 	return report.Report{
-		Title: "What the controller costs, and how quick it is", Target: "bench-controller",
-		Measurements: []report.Measurement{
-			func(ctx context.Context, scale float64) (report.Section, error) { return endToEnd(ctx, scale, lost) }, f.atRest, f.burst, f.removeFullNode, f.removeFullNodes,
-		},
+		Title: "What the controller costs, and how quick it is", Target: "bench-controller", Measurements: all, Partial: *only != "",
 	}.Write(ctx, *out, *accepted, *scale)
 }

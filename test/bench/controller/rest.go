@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
@@ -13,15 +14,12 @@ const (
 	restShare = 0.02
 	restRSS   = 150 << 10 // KiB
 	// settleTime is the time in which the controller completes the work that starting the fleet has
-	// caused.
-	settleTime = 30 * time.Second
+	// caused. That includes the first renewal of each agent, which is a change of its state.
+	settleTime = reclaim.RenewInterval + heartbeatInterval
 )
 
-// atRest starts the fleet, and measures the controller while there are only heartbeats.
+// atRest measures the controller while there are only heartbeats.
 func (f *fleet) atRest(ctx context.Context, scale float64) (report.Section, error) {
-	if err := f.start(ctx); err != nil {
-		return report.Section{Title: "At rest"}, err
-	}
 	s := report.Section{
 		Title: "At rest",
 		How: fmt.Sprintf("%d ScheduledMachines with their Machines and Nodes in %d child clusters, all in schedule. "+
