@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -87,13 +88,15 @@ func (v *VM) Start() {
 	v.t.Helper()
 	var err error
 	v.qemu, err = process.Start(exec.Command("qemu-system-x86_64", "-nodefaults", "-no-reboot", "-display", "none", "-serial", "stdio",
-		"-machine", "q35,sata=off", "-accel", "tcg,thread=multi,tb-size=1024", "-cpu", "Westmere", "-smp", fmt.Sprint(v.options.Processors), "-m", "4096",
-		"-kernel", filepath.Join(v.image, "kernel"), "-initrd", filepath.Join(v.image, "initrd"),
-		"-append", "root=/dev/vda rw console=ttyS0 quiet panic=-1 net.ifnames=0 fsck.mode=skip no_timer_check tsc=reliable "+
-			"mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests systemd.ssh_auto=no", // these make the emulation faster
-		"-drive", "file="+v.dir.Join("disk")+",if=virtio,format=raw,cache=unsafe", "-device", "virtio-rng-pci",
+		"-machine", "q35,sata=off", "-accel", "tcg,thread=multi,tb-size=1024", "-cpu", "Westmere,+rdrand", "-smp", fmt.Sprint(v.options.Processors), "-m", "4096",
+		"-kernel", filepath.Join(v.image, "kernel"),
+		"-append", "root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 no_timer_check tsc=reliable "+
+			"mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests lsm=apparmor nokaslr", // these make the emulation faster
+		"-drive", "file="+v.dir.Join("disk")+",if=none,id=disk,format=raw,cache=unsafe", "-device", "nvme,drive=disk,serial=1",
 		"-nic", fmt.Sprintf("user,model=virtio,ipv6=off,hostfwd=tcp:127.0.0.1:%d-:22", v.options.SSHPort)))
 	require.NoError(v.t, err)
+	// The emulation cannot use further processors, so it would end long after the tests beside it.
+	_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", v.qemu.PID()), []byte("-7"), 0) // optional in the kernel
 	err = process.Await(context.Background(), timeout, time.Second, "the boot of the workstation", func(ctx context.Context) (bool, error) {
 		if !v.qemu.Running() {
 			return false, errors.New("QEMU has ended")
