@@ -18,7 +18,7 @@ type container struct{ *systemdnode.Node }
 
 // bootContainer boots a node with an SSH server, k0s and these images, which are files that containerd
 // can import. The node has not joined a cluster.
-func bootContainer(t *testing.T, ssh *systemdnode.SSH, binaries string, images ...string) *container {
+func bootContainer(t testing.TB, ssh *systemdnode.SSH, binaries string, images ...string) *container {
 	t.Helper()
 	h := &container{}
 	h.Node = systemdnode.Boot(t, systemdnode.Options{

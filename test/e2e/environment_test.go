@@ -37,7 +37,9 @@ const (
 
 	// waitTimeout is long because two cores may run two control planes, a node and a build.
 	waitTimeout = 8 * time.Minute
-	poll        = 20 * time.Millisecond
+	poll        = 50 * time.Millisecond
+	// emulatedPoll is long because each command takes the emulated processor from the idle slice.
+	emulatedPoll = 3 * time.Second
 )
 
 // environment is the environment of a test.
@@ -55,7 +57,7 @@ type environment struct {
 
 // newEnvironment starts the environment, with the node agent's manifests on the child cluster and
 // without a ScheduledMachine.
-func newEnvironment(t *testing.T) *environment {
+func newEnvironment(t testing.TB) *environment {
 	t.Helper()
 	binaries := controlplane.RequireNode(t)
 	s := startWithoutSoftware(t, binaries, agentImage(t))
@@ -70,7 +72,7 @@ func (s *environment) installSoftware() {
 }
 
 // startWithoutSoftware starts the host with these images, and the control planes.
-func startWithoutSoftware(t *testing.T, binaries string, images ...string) *environment {
+func startWithoutSoftware(t testing.TB, binaries string, images ...string) *environment {
 	t.Helper()
 	idler := buildIdler(t)
 	s := &environment{TB: t, ssh: systemdnode.NewSSH(t)}
@@ -175,10 +177,15 @@ func (s *environment) kubectl(args ...string) string {
 // await waits for a condition, and returns the time at which it was met.
 func (s *environment) await(what string, done func() bool) time.Time {
 	s.Helper()
-	for began := time.Now(); !done(); {
-		require.Less(s, time.Since(began), waitTimeout, "waiting until %s", what)
-		<-time.After(poll + time.Since(began)/30) // short waits are measured; long ones should be cheap
+	began, interval := time.Now(), poll
+	if s.container == nil {
+		interval = emulatedPoll
 	}
+	for !done() {
+		require.Less(s, time.Since(began), waitTimeout, "waiting until %s", what)
+		<-time.After(interval + max(0, time.Since(began)-5*time.Second)/20) // short waits are measured; long ones should be cheap
+	}
+	s.Logf("waited %.1f s until %s", time.Since(began).Seconds(), what)
 	return time.Now()
 }
 

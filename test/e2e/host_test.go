@@ -55,13 +55,14 @@ func (s *environment) installed() bool {
 // runs reports whether a process with that command name runs on the host, in a pod or not.
 func (s *environment) runs(comm string) bool { return s.count(comm) > 0 }
 
-// count returns the number of processes with that command name on the host. It does not use a
-// program such as pgrep, whose arguments would match.
+// count returns the number of living processes with that command name on the host. It does not use
+// a program such as pgrep, whose arguments would match.
 func (s *environment) count(comm string) int {
-	files, _ := filepath.Glob(s.container.Path("/proc/[0-9]*/comm"))
+	files, _ := filepath.Glob(s.container.Path("/proc/[0-9]*/stat"))
 	found := 0
 	for _, file := range files {
-		if name, _ := os.ReadFile(file); strings.TrimSpace(string(name)) == comm { // a process that has ended has no name
+		stat, _ := os.ReadFile(file) // empty if the process has ended
+		if _, state, named := strings.Cut(string(stat), " ("+comm+") "); named && state[0] != 'Z' {
 			found++
 		}
 	}

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +16,11 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
-const busyPods = 20
+const (
+	busyPods = 20
+	// settleTime is two relists of the kubelet. Until then it is slow to end a pod that it has started.
+	settleTime = 2 * time.Second
+)
 
 // TestHostScripts_OverSSH runs k0smotron's real commands for joining and cleaning up a host.
 func TestHostScripts_OverSSH(t *testing.T) {
@@ -37,6 +42,26 @@ func TestHostScripts_OverSSH(t *testing.T) {
 			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "still installed for an earlier Machine")
 		}},
 	})
+}
+
+// BenchmarkReclaim measures for how long pods that ignore SIGTERM run beside the owner's program.
+func BenchmarkReclaim(b *testing.B) {
+	s := newEnvironment(b)
+	s.lend("java")
+	s.reclaimed() // fills the caches
+	for _, c := range []struct {
+		commands []string
+		budget   float64
+	}{{nil, 1.5}, {[]string{"true"}, 4}} {
+		s.cleanUpWith(c.commands...)
+		var gone, dead [3]float64
+		for i := range dead {
+			s.lendAgain()
+			gone[i], dead[i] = s.reclaimed()
+		}
+		b.Logf("clean-up commands %q, seconds: Node gone %.2f, last pod process dead %.2f", c.commands, gone, dead)
+		require.LessOrEqual(b, slices.Max(dead[:]), c.budget)
+	}
 }
 
 func (s *environment) refusesToJoin() {
@@ -64,12 +89,15 @@ func (s *environment) remoteMachine() *unstructured.Unstructured {
 	return object
 }
 
-// reclaimed starts java while pods are busy, and prints for how long their last process ran on.
-func (s *environment) reclaimed() {
+// reclaimed starts java while pods are busy, and returns the seconds until the Node was gone and
+// until their last process had ended.
+func (s *environment) reclaimed() (nodeGone, podsDead float64) {
 	s.await("the agent is armed", s.armed)
 	s.apply(stubbornPods())
-	s.await("the pods run", func() bool { return s.count("stubborn") == busyPods })
+	s.kubectl("wait", "pods", "--all", "--for=condition=Ready", "--timeout="+waitTimeout.String())
+	require.Equal(s, busyPods, s.count("stubborn"))
 	s.requireIdle()
+	<-time.After(settleTime)
 	started := time.Now()
 	s.onHost("systemctl", "start", "owner")
 	var gone, dead time.Time
@@ -87,6 +115,7 @@ func (s *environment) reclaimed() {
 	s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
 	s.figure("java → host clean, Machine gone", started, time.Now())
 	s.onHost("systemctl", "stop", "owner")
+	return gone.Sub(started).Seconds(), dead.Sub(started).Seconds()
 }
 
 func (s *environment) lendAgain() {
