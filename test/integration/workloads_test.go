@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -32,6 +33,9 @@ const statefulSet = `
 {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}},
   spec: {containers: [{name: db, image: db, volumeMounts: [{name: disk, mountPath: /data}]}], volumes: [{name: disk, persistentVolumeClaim: {claimName: disk}}]}}}}`
 
+// killedLongAgo skips the backoff of the Job controller, which counts from the end of the container.
+const killedLongAgo = `{"status":{"containerStatuses":[{"name":"render","state":{"terminated":{"exitCode":137,"finishedAt":"2026-01-01T00:00:00Z"}}}]}}`
+
 // kube-controller-manager is real. The test stands in for the scheduler, the CSI driver and the
 // kubelet's volume manager.
 func TestWorkloads_ContinueElsewhere(t *testing.T) {
@@ -41,14 +45,17 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = manager.Stop() })
 
-	t.Run("the documented Job completes", func(t *testing.T) {
+	t.Run("the documented Job completes after ten reclaims", func(t *testing.T) {
 		t.Parallel()
 		page, err := os.ReadFile("../../docs/workloads.md")
 		require.NoError(t, err)
 		createInChild(t, l, strings.TrimPrefix(strings.Split(string(page), "```")[1], "yaml"))
-		active(t, l, testenv.ScheduledMachine("ws-job", "10.0.26.1", "java"))
-		bindNextPod(t, l, "render-", "ws-job")
-		require.NoError(t, annotate(t, l, "ws-job", "ws-job", request...))
+		for i := range 10 {
+			node := fmt.Sprint("ws-job-", i)
+			active(t, l, testenv.ScheduledMachine(node, fmt.Sprint("10.0.27.", i), "java"))
+			require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "render-", node), mergePatch(killedLongAgo)))
+			require.NoError(t, annotate(t, l, node, node, request...))
+		}
 
 		replacement := bindNextPod(t, l, "render-", "server")
 		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, replacement, mergePatch(`{"status":{"phase":"Succeeded"}}`)))
