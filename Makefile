@@ -62,11 +62,11 @@ release-manifests: ## Write only the manifests, charts, samples and manual of a 
 verify-release: ## Check signature, checksums and images of bin/release, and that a build of this commit is identical
 	@hack/verify-release.sh
 
-# After Ctrl-C, `go run` fails even if its program succeeds.
+# After Ctrl-C, `go run` fails even if its program succeeds. The demo builds the agent.
 .PHONY: demo
 demo: controlplane ## Lend a machine to a cluster, start `java` on it, and measure the removal
-	go build -o bin/demo ./demo
-	@exec bin/demo
+	hack/quick.sh go build -ldflags='-s -w' -o bin/demo ./demo
+	@exec hack/quick.sh env -u GOGC bin/demo
 
 .PHONY: controlplane
 controlplane: ## Download or build etcd, kube-apiserver, kubectl and the CAPI core manager into the user's cache

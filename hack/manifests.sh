@@ -16,7 +16,7 @@ conform() {
 }
 
 kubernetes=$(module tools/controlplane k8s.io/kubernetes)
-capi=$(module tools/controlplane/capi sigs.k8s.io/cluster-api)
+capi=$(module tools/controlplane/built sigs.k8s.io/cluster-api)
 go run ./tools/schemas -openapi "$kubernetes/api/openapi-spec/swagger.json" -out "$schemas" deploy/crds "$capi/core/config/crd/bases"
 
 conform -ignore-filename-pattern '/kustomization\.yaml$' -ignore-filename-pattern '\.json$' deploy

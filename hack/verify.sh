@@ -21,4 +21,11 @@ while read -r mod; do
     stale=1
   }
 done < <(git ls-files -co --exclude-standard 'go.mod' '*/go.mod')
+
+# With two versions of one library, the first `make demo` compiles most packages twice.
+versions() { awk '/^require \(/,/^\)/ { if ($2 ~ /^v/) print $1, $2 }' "$1" | sort -k1,1; }
+if join <(versions go.mod) <(versions tools/controlplane/built/go.mod) | awk '$2 != $3' | grep . >&2; then
+  echo "go.mod and tools/controlplane/built/go.mod differ in these modules: upgrade the first, or exclude the version in the second" >&2
+  stale=1
+fi
 exit "$stale"

@@ -23,7 +23,7 @@ func TestMachine_MatchesClusterAPISchema(t *testing.T) {
 	}
 }
 
-// machineSchemas reads the Machine CRD from the module that tools/controlplane/capi is built from.
+// machineSchemas reads the Machine CRD from the module that tools/controlplane/built is built from.
 func machineSchemas(t *testing.T) map[Version]map[string]any {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(clusterAPI(t), "core/config/crd/bases/cluster.x-k8s.io_machines.yaml"))
@@ -46,7 +46,7 @@ func machineSchemas(t *testing.T) map[Version]map[string]any {
 func clusterAPI(t *testing.T) string {
 	t.Helper()
 	download := exec.Command("go", "mod", "download", "-json", "sigs.k8s.io/cluster-api")
-	download.Dir = "../../tools/controlplane/capi"
+	download.Dir = "../../tools/controlplane/built"
 	out, err := download.Output()
 	var module struct{ Dir string }
 	if err != nil || json.Unmarshal(out, &module) != nil || module.Dir == "" {

@@ -32,8 +32,8 @@ version_of() { sed -n "s#^.*[[:space:]]$2 \(v[0-9.]*\).*#\1#p" "$here/$1" | head
 minor_of() { cut -d. -f1,2 <<<"${1#[vV]}"; }
 older=v1.34.3
 newer=$(version_of go.mod k8s.io/kubernetes)
-etcd=$(version_of go.mod go.etcd.io/etcd/server/v3)
-capi=$(version_of capi/go.mod sigs.k8s.io/cluster-api)
+etcd=$(version_of built/go.mod go.etcd.io/etcd/server/v3)
+capi=$(version_of built/go.mod sigs.k8s.io/cluster-api)
 conda=$(type -P micromamba || type -P mamba || type -P conda || true)
 cache=${XDG_CACHE_HOME:-${HOME:?HOME is not set; set it or XDG_CACHE_HOME}/.cache}/5spot
 assets_of() { echo "$cache/controlplane-kubernetes-$1-etcd-$etcd-capi-$capi-$(go env GOARCH)"; }
@@ -53,12 +53,12 @@ missing() {
   [[ -d $assets/capi-crds ]] || printf 'capi-crds '
 }
 
-# build MODULE-DIR PACKAGE NAME LDFLAGS builds a binary and renames it when it is complete.
+# build MODULE-DIR PACKAGE NAME LDFLAGS [WRAPPER] builds a binary and renames it when it is complete.
 build() {
   [[ -x $assets/$3 ]] && return
   say "building $3 ($2) ..."
   local began=$SECONDS
-  (cd "$here/$1" && CGO_ENABLED=0 GOFLAGS=-mod=readonly go build -trimpath -ldflags "-s -w $4" -o "$assets/.$3.$$" "$2") ||
+  (cd "$here/$1" && CGO_ENABLED=0 GOFLAGS=-mod=readonly "${@:5}" go build -trimpath -ldflags "-s -w $4" -o "$assets/.$3.$$" "$2") ||
     die "building $3 failed; the Go module proxy must be reachable, and $(df -h "$assets" | awk 'NR==2 {print $4}') are free in $assets"
   mv "$assets/.$3.$$" "$assets/$3"
   say "built $3 in $((SECONDS - began)) s"
@@ -108,7 +108,7 @@ download() {
 copy_crds() {
   [[ -d $assets/capi-crds ]] && return
   local from
-  from=$(cd "$here/capi" && go mod download sigs.k8s.io/cluster-api && go list -m -f '{{.Dir}}' sigs.k8s.io/cluster-api)/core/config/crd/bases
+  from=$(cd "$here/built" && go mod download sigs.k8s.io/cluster-api && go list -m -f '{{.Dir}}' sigs.k8s.io/cluster-api)/core/config/crd/bases
   rm -rf "$assets/.capi-crds.$$"
   cp -r "$from" "$assets/.capi-crds.$$"
   chmod -R u+w "$assets/.capi-crds.$$"
@@ -141,10 +141,10 @@ if [[ -n $(missing) ]]; then
   say "the first build takes some minutes; later ones reuse it"
   version="k8s.io/component-base/version"
   k8s_flags="-X $version.gitVersion=$k8s -X $version.gitMajor=1 -X $version.gitMinor=$(cut -d. -f2 <<<"$k8s")"
-  build . go.etcd.io/etcd/server/v3 etcd ""
+  build built go.etcd.io/etcd/server/v3 etcd "" "$here/../../hack/quick.sh"
   build . k8s.io/kubernetes/cmd/kube-apiserver kube-apiserver "$k8s_flags"
   build . k8s.io/kubernetes/cmd/kubectl kubectl "$k8s_flags"
-  build capi sigs.k8s.io/cluster-api/core capi-core ""
+  build built sigs.k8s.io/cluster-api/core capi-core "" "$here/../../hack/quick.sh"
   copy_crds
   for binary in "${node_binaries[@]}"; do build . "k8s.io/kubernetes/cmd/$binary" "$binary" "$k8s_flags"; done
 fi
