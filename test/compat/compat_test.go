@@ -50,13 +50,25 @@ func TestReleased_GoAPIStaysCompatible(t *testing.T) {
 	for _, commit := range released.Commits() {
 		old := released.Checkout(t, commit)
 		for _, path := range strings.Fields(old.Run(t, "go", "list", "./api/...")) {
-			old.Run(t, apidiff, "-w", "api.export", path)
-			for line := range strings.Lines(current.Run(t, apidiff, "-incompatible", old.Path("api.export"), path)) {
+			for line := range strings.Lines(current.Run(t, apidiff, "-incompatible", exported(t, old, path), exported(t, current, path))) {
 				broken = append(broken, table.Row{"released": commit, "fact": strings.Trim(line, "- \n")})
 			}
 		}
 	}
 	report(t, "go-api", broken)
+}
+
+// exported returns a file for apidiff with the compiler's export data of a package. With an import
+// path, apidiff would check the sources of all dependencies, which takes seconds.
+func exported(t *testing.T, tree released.Tree, path string) string {
+	archive, err := os.ReadFile(tree.Run(t, "go", "list", "-export", "-f={{.Export}}", path))
+	require.NoError(t, err)
+	_, data, _ := strings.Cut(string(archive), "\n$$B\n")
+	data, _, found := strings.Cut(data, "\n$$\n")
+	require.True(t, found, "no export data for %s", path)
+	file := t.TempDir() + "/export"
+	require.NoError(t, os.WriteFile(file, []byte(path+"\n"+data), 0o600))
+	return file
 }
 
 // report fails for each broken fact without an exception, and for each exception that is not needed

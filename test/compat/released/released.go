@@ -79,7 +79,8 @@ func (tree Tree) Run(t *testing.T, program string, args ...string) string {
 // Build compiles the main package in a directory, and returns the path of the program.
 func (tree Tree) Build(t *testing.T, directory string) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), filepath.Base(directory))
-	tree.Run(t, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "./"+directory)
-	return program
+	dir := t.TempDir()
+	// Unlike go build, go run keeps the linked program in the build cache.
+	tree.Run(t, "go", "run", "-buildvcs=false", "-ldflags=-s -w", "-exec=cp -t '"+dir+"'", "./"+directory)
+	return filepath.Join(dir, filepath.Base(directory))
 }
