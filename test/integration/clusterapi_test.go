@@ -1,14 +1,16 @@
 package integration
 
 import (
+	"bytes"
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -30,7 +32,7 @@ func providerObjects(t *testing.T, sm *v1alpha1.ScheduledMachine) []*unstructure
 // that would delete them.
 func TestDeletion_DeletesObjectsWithoutMachine(t *testing.T) {
 	l, ctx := newEnvironment(t)
-	sm := testenv.ScheduledMachine("orphans", "10.0.10.1")
+	sm := testenv.ScheduledMachine("orphans", "127.0.10.1")
 	sm.Spec.MachineTemplate = &v1alpha1.MachineTemplate{Labels: map[string]string{"example.org/team": "not a label's value"}}
 	create(t, l, sm)
 	awaitPhase(t, l, sm, v1alpha1.PhaseError)
@@ -44,7 +46,7 @@ func TestDeletion_DeletesObjectsWithoutMachine(t *testing.T) {
 // The Machine is not replaced, and emergency removal works for it.
 func TestMigration_OfMachineOfRustVersion(t *testing.T) {
 	l, ctx := newEnvironment(t)
-	sm := testenv.ScheduledMachine("rust", "10.0.10.2", "java")
+	sm := testenv.ScheduledMachine("rust", "127.0.10.2", "java")
 	sm.Spec.ClusterName = "old"
 	create(t, l, sm)
 	awaitPhase(t, l, sm, v1alpha1.PhasePending) // without the Cluster, the controller creates no Machine
@@ -76,7 +78,7 @@ func TestMigration_OfMachineOfRustVersion(t *testing.T) {
 // Cluster API deletes the Machines of a deleted Cluster without grace period and drain.
 func TestDeletedCluster_RemovesMachine(t *testing.T) {
 	l, ctx := newEnvironment(t)
-	sm := testenv.ScheduledMachine("deleted", "10.0.10.3")
+	sm := testenv.ScheduledMachine("deleted", "127.0.10.3")
 	sm.Spec.ClusterName = "deleted"
 	require.NoError(t, stubk0smotron.CreateCluster(ctx, l.Admin, client.ObjectKeyFromObject(sm), l.Child.Kubeconfig))
 	active(t, l, sm)
@@ -89,25 +91,41 @@ func TestDeletedCluster_RemovesMachine(t *testing.T) {
 
 func TestDrain_WaitsForBudgetUntilRuleSkipsPods(t *testing.T) {
 	l, ctx := newEnvironment(t)
-	sm := testenv.ScheduledMachine("drained", "10.0.10.4")
+	sm := testenv.ScheduledMachine("drained", "127.0.10.4")
 	active(t, l, sm)
 	patchSpec(t, l, sm, `{"schedule":{"enabled":false},"gracefulShutdownTimeout":"0s","nodeDrainTimeout":"1h"}`)
 	awaitCondition(t, l, sm, v1alpha1.ConditionShuttingDown, metav1.ConditionTrue, v1alpha1.ReasonDraining,
-		"The disruption budget app-10.0.10.4 needs 3 healthy pods and has 3 currently: default/")
+		"The disruption budget app-127.0.10.4 needs 3 healthy pods and has 3 currently: default/")
 
-	rule := &unstructured.Unstructured{}
-	require.NoError(t, yaml.Unmarshal([]byte(`
-metadata: {namespace: team-a, name: skip}
-spec:
-  drain: {behavior: Skip}
-  machines:
-    - selector: {matchLabels: {`+v1alpha1.ScheduledMachineLabel+`: drained}}
-  pods:
-    - selector: {matchLabels: {app: 10.0.10.4}}
-      namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: default}}
-`), &rule.Object))
-	rule.SetGroupVersionKind(capi.V1Beta2.DrainRuleKind())
-	require.NoError(t, l.Admin.Create(ctx, rule))
+	require.NoError(t, l.Admin.Create(ctx, object(t, "cluster.x-k8s.io/v1beta2", "MachineDrainRule", "skip", `spec: {drain: {behavior: Skip},
+		machines: [{selector: {matchLabels: {`+v1alpha1.ScheduledMachineLabel+`: drained}}}],
+		pods: [{selector: {matchLabels: {app: 127.0.10.4}}, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: default}}}]}`)))
 	awaitPhase(t, l, sm, v1alpha1.PhaseDisabled)
 	require.Empty(t, childNode(t, l, sm.Name).UID)
+}
+
+// test/sim replaces the connection to a child cluster, with its watches and its last clean-up.
+func TestChildCluster_FollowsSecretAndIsCleanedAfterLastMachine(t *testing.T) {
+	l, ctx := newEnvironment(t)
+	sm := testenv.ScheduledMachine("last", "127.0.2.1", "java")
+	sm.Spec.ClusterName = "last"
+	require.NoError(t, stubk0smotron.CreateCluster(ctx, l.Admin, client.ObjectKeyFromObject(sm), l.Child.Kubeconfig))
+	active(t, l, sm)
+	store := func(kubeconfig []byte) {
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: sm.Namespace, Name: "last-kubeconfig"}}
+		require.NoError(t, l.Admin.Patch(ctx, secret, mergePatch(fmt.Sprintf(`{"stringData":{"value":%q}}`, kubeconfig))))
+	}
+	store(bytes.Replace(l.Child.Kubeconfig, []byte("client-key-data:"), []byte("tokenFile:"), 1))
+	awaitCondition(t, l, sm, v1alpha1.ConditionChildClusterReachable, metav1.ConditionFalse, "NotConnected", "users[].user.tokenFile")
+	store(l.Child.Kubeconfig)
+	awaitCondition(t, l, sm, v1alpha1.ConditionChildClusterReachable, metav1.ConditionTrue, "Connected")
+	awaitCondition(t, l, sm, v1alpha1.ConditionAgentReady, metav1.ConditionFalse, v1alpha1.ReasonInstalling)
+
+	const configMap = " -n 5spot-system configmap/reclaim-agent-last --timeout=2m"
+	kubectl(t, l.Child, "delete"+configMap)
+	kubectl(t, l.Child, "wait --for=create"+configMap)
+	require.NoError(t, l.Admin.Delete(ctx, sm))
+	require.NoError(t, l.Admin.Patch(ctx, sm.DeepCopy(), mergePatch(`{"metadata":{"finalizers":null}}`)))
+	kubectl(t, l.Child, "wait --for=delete"+configMap)
+	require.NotEmpty(t, childNode(t, l, sm.Name).UID)
 }

@@ -4,19 +4,22 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	eventsv1 "k8s.io/api/events/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -32,12 +35,11 @@ func create(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine)
 	t.Cleanup(func() { remove(t, l, sm) })
 }
 
-// active creates a ScheduledMachine and waits for its Node and pods in the child cluster.
+// active creates a ScheduledMachine and waits until it is Active. Its pods exist by then.
 func active(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
 	t.Helper()
 	create(t, l, sm)
 	awaitPhase(t, l, sm, v1alpha1.PhaseActive)
-	require.Eventually(t, func() bool { return len(podsOf(t, l, sm.Name)) == podsPerHost }, waitTimeout, poll)
 }
 
 // remove deletes a ScheduledMachine. It sets the kill switch first, because a PodDisruptionBudget
@@ -45,8 +47,7 @@ func active(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine)
 func remove(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
 	t.Helper()
 	ctx := context.Background()
-	kill := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"killSwitch":true}}`))
-	require.NoError(t, client.IgnoreNotFound(l.Admin.Patch(ctx, sm.DeepCopy(), kill)))
+	require.NoError(t, client.IgnoreNotFound(l.Admin.Patch(ctx, sm.DeepCopy(), mergePatch("spec: {killSwitch: true}"))))
 	require.NoError(t, client.IgnoreNotFound(l.Admin.Delete(ctx, sm)))
 	require.Eventually(t, func() bool {
 		return apierrors.IsNotFound(l.Admin.Get(ctx, client.ObjectKeyFromObject(sm), &v1alpha1.ScheduledMachine{}))
@@ -55,22 +56,22 @@ func remove(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine)
 
 func awaitPhase(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, want v1alpha1.Phase) {
 	t.Helper()
-	require.EventuallyWithT(t, func(c *assert.CollectT) {
+	eventually(t, func(c *assert.CollectT) {
 		status := read(t, l, sm).Status
 		require.Equal(c, want, status.Phase, status.Message)
-	}, waitTimeout, poll)
+	})
 }
 
 // awaitCondition waits for a condition whose message contains the texts.
 func awaitCondition(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, kind string, status metav1.ConditionStatus, reason string, texts ...string) {
 	t.Helper()
-	require.EventuallyWithT(t, func(c *assert.CollectT) {
+	eventually(t, func(c *assert.CollectT) {
 		got := meta.FindStatusCondition(read(t, l, sm).Status.Conditions, kind)
 		require.True(c, got != nil && got.Status == status && got.Reason == reason, "%s is not %s %s: %v", kind, status, reason, got)
 		for _, text := range texts {
 			require.Contains(c, got.Message, text)
 		}
-	}, waitTimeout, poll)
+	})
 }
 
 func patchSpec(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, spec string) {
@@ -95,29 +96,30 @@ func podsOf(t *testing.T, l *testenv.Environment, node string) []corev1.Pod {
 // machineOf returns the Machine with that name, or nil.
 func machineOf(t *testing.T, l *testenv.Environment, name string) *unstructured.Unstructured {
 	t.Helper()
-	found, err := capi.GetMachine(context.Background(), l.Admin, capi.V1Beta2, types.NamespacedName{Namespace: testenv.Namespace, Name: name})
+	mapping, err := l.Admin.RESTMapper().RESTMapping(capi.V1Beta2.MachineKind().GroupKind())
+	require.NoError(t, err)
+	found, err := capi.GetMachine(context.Background(), l.Admin, capi.Version(mapping.GroupVersionKind.Version), types.NamespacedName{Namespace: testenv.Namespace, Name: name})
 	require.NoError(t, err)
 	return found
 }
 
-// eventsOf counts the events on a ScheduledMachine by reason.
-func eventsOf(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) map[string]int {
+// reclaimEvents counts the EmergencyReclaim events of a ScheduledMachine.
+func reclaimEvents(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) int {
 	t.Helper()
-	var all eventsv1.EventList
-	require.NoError(t, l.Admin.List(context.Background(), &all, client.InNamespace(testenv.Namespace)))
-	reasons := map[string]int{}
-	for _, event := range all.Items {
-		if event.Regarding.UID == sm.UID {
-			reasons[event.Reason]++
-		}
-	}
-	return reasons
+	var events corev1.EventList
+	require.NoError(t, l.Admin.List(t.Context(), &events, client.MatchingFields{"involvedObject.uid": string(sm.UID), "reason": "EmergencyReclaim"}))
+	return len(events.Items)
 }
 
-// annotate runs kubectl with a node's identity, like the shell tool.
-func annotate(t *testing.T, l *testenv.Environment, as, node string, annotations ...string) error {
-	_, err := l.Child.RunKubectl(t.Context(), append([]string{"--as=system:node:" + as, "--as-group=system:nodes", "annotate", "node", node}, annotations...)...)
-	return err
+// annotate writes annotations, given as key=value, with the identity of a kubelet.
+func annotate(t *testing.T, l *testenv.Environment, kubelet, name string, annotations ...string) error {
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	changes := client.MergeFrom(node.DeepCopy())
+	for _, annotation := range annotations {
+		key, value, _ := strings.Cut(annotation, "=")
+		metav1.SetMetaDataAnnotation(&node.ObjectMeta, key, value)
+	}
+	return as(t, l.Child, "system:node:"+kubelet, "system:nodes").Patch(t.Context(), node, changes)
 }
 
 // kubectl runs a command as an administrator.
@@ -142,8 +144,10 @@ func childNode(t *testing.T, l *testenv.Environment, name string) *corev1.Node {
 	return node
 }
 
+// mergePatch accepts JSON and YAML.
 func mergePatch(patch string) client.Patch {
-	return client.RawPatch(types.MergePatchType, []byte(patch))
+	data, _ := yaml.YAMLToJSON([]byte(patch)) // the API server rejects an empty patch
+	return client.RawPatch(types.MergePatchType, data)
 }
 
 // freeAddress returns a local address with an unused port.
@@ -166,4 +170,74 @@ func get(url string) string {
 		return ""
 	}
 	return string(text)
+}
+
+func object(t *testing.T, apiVersion, kind, name, content string) *unstructured.Unstructured {
+	t.Helper()
+	u := &unstructured.Unstructured{}
+	require.NoError(t, yaml.Unmarshal([]byte("{apiVersion: "+apiVersion+", kind: "+kind+", "+content+"}"), u))
+	u.SetNamespace(testenv.Namespace)
+	u.SetName(name)
+	return u
+}
+
+func eventually(t *testing.T, check func(*assert.CollectT)) {
+	t.Helper()
+	require.EventuallyWithT(t, check, waitTimeout, poll)
+}
+
+// createObject retries while a new definition is not served yet.
+func createObject(t *testing.T, u *unstructured.Unstructured) *unstructured.Unstructured {
+	t.Helper()
+	eventually(t, func(c *assert.CollectT) {
+		require.NoError(c, shared.Admin.Create(t.Context(), u, client.FieldValidation("Strict")))
+	})
+	return u
+}
+
+func patch(t *testing.T, u client.Object, text string) {
+	t.Helper()
+	require.NoError(t, shared.Admin.Patch(t.Context(), u, mergePatch(text)))
+}
+
+// await reads an object until its JSON, without quotes, has all the texts.
+func await(t *testing.T, u *unstructured.Unstructured, texts ...string) {
+	t.Helper()
+	eventually(t, func(c *assert.CollectT) {
+		require.NoError(c, shared.Admin.Get(t.Context(), client.ObjectKeyFromObject(u), u))
+		u.SetManagedFields(nil)
+		data, err := u.MarshalJSON()
+		require.NoError(c, err)
+		for _, text := range texts {
+			require.Contains(c, strings.NewReplacer(`"`, "", `\`, "").Replace(string(data)), text)
+		}
+	})
+}
+
+// kubeconfigOf returns the kubeconfig of a user with a certificate.
+func kubeconfigOf(t *testing.T, on *controlplane.ControlPlane, name string) []byte {
+	t.Helper()
+	user, err := on.User(name)
+	require.NoError(t, err)
+	kubeconfig, err := user.KubeConfig()
+	require.NoError(t, err)
+	return kubeconfig
+}
+
+// as returns a client that acts as a user.
+func as(t *testing.T, on *controlplane.ControlPlane, name string, groups ...string) client.Client {
+	t.Helper()
+	config := rest.CopyConfig(on.Config)
+	config.Impersonate = rest.ImpersonationConfig{UserName: name, Groups: groups}
+	c, err := client.New(config, client.Options{Scheme: shared.Admin.Scheme(), Mapper: shared.Admin.RESTMapper()})
+	require.NoError(t, err)
+	return c
+}
+
+// readFile returns the content of a file whose path is absolute, or relative to this package.
+func readFile(t *testing.T, path ...string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(path...))
+	require.NoError(t, err)
+	return content
 }

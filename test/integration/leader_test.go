@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -34,7 +33,7 @@ func TestStandby_RemovesMachineWhileLeaderIsDead(t *testing.T) {
 	controlplane.Require(t)
 	l := shared
 	leader := startReplica(t, "fivespot_leader 1")
-	sm := testenv.ScheduledMachine("leader-1", "10.0.6.1", "java")
+	sm := testenv.ScheduledMachine("leader-1", "127.0.6.1", "java")
 	active(t, l, sm)
 	standby := startReplica(t, `fivespot_child_clusters{state="connected"} 1`, "fivespot_leader 0")
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: controllerNamespace, Name: "5spot-controller"}}
@@ -45,8 +44,7 @@ func TestStandby_RemovesMachineWhileLeaderIsDead(t *testing.T) {
 	require.Eventually(t, func() bool { return childNode(t, l, sm.Name).UID == "" }, waitTimeout, poll, "the standby must not wait for the Lease")
 
 	require.NoError(t, l.Admin.Patch(t.Context(), lease, mergePatch(`{"spec":{"leaseDurationSeconds":1}}`)))
-	awaitPhase(t, l, sm, v1alpha1.PhaseDisabled)
-	require.Equal(t, 1, eventsOf(t, l, sm)["EmergencyReclaim"])
+	awaitRemoved(t, l, sm)
 	remove(t, l, sm) // requires a leader
 
 	standby.End(syscall.SIGTERM)

@@ -1,6 +1,10 @@
 // Package integration tests the controller as a process with real control planes and Cluster API's
 // core manager. Only k0smotron and the hosts are simulated. It is for what only real components
-// show: validation, RBAC, server-side apply, evictions and Leases. Behaviour is in test/scenarios.
+// show: validation, RBAC, server-side apply, evictions, Leases and upgrades. Behaviour is in
+// test/scenarios.
+//
+// All tests share two control planes. Those with their own controller run one at a time, and then
+// the others in parallel.
 package integration
 
 import (
@@ -8,6 +12,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -26,7 +31,7 @@ import (
 // waitTimeout is long, because two cores may run two control planes and a build.
 const (
 	waitTimeout = 2 * time.Minute
-	poll        = 100 * time.Millisecond
+	poll        = 250 * time.Millisecond
 )
 
 // podsPerHost is the number of pods on each simulated host.
@@ -79,21 +84,16 @@ func runInEnvironment(ctx context.Context, m *testing.M) (code int, err error) {
 	if common.Process != nil {
 		common.End(syscall.SIGTERM)
 	}
-	if code == 0 && isFullRun() {
+	if code == 0 && flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == "" {
 		err = requireUsedPermissions(ctx, shared)
 	}
 	return code, err
 }
 
-// isFullRun reports whether all tests run.
-func isFullRun() bool {
-	return flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == ""
-}
-
-// host returns a host whose pods a PodDisruptionBudget protects from eviction.
+// host returns a host with pods. Outside 127.1.0.0/16, a PodDisruptionBudget forbids evictions.
 func host(address string) stubk0smotron.Host {
 	return stubk0smotron.Host{Pods: []stubk0smotron.Pods{{
-		Name: "app-" + address, Count: podsPerHost, Labels: map[string]string{"app": address}, ForbidEviction: true,
+		Name: "app-" + address, Count: podsPerHost, Labels: map[string]string{"app": address}, ForbidEviction: !strings.HasPrefix(address, "127.1."),
 	}}}
 }
 
@@ -136,4 +136,10 @@ func logOnFailure(t *testing.T, p *process.Process) {
 // launch starts a controller for simulated hosts.
 func launch(kubeconfig []byte, flags ...string) (*process.Process, error) {
 	return shared.StartController(kubeconfig, append([]string{"--log-format=json", "--probe-hosts=false", "--max-joins=0"}, flags...)...)
+}
+
+// A process.Dir kills its programs if the tests are killed. It finds them by their arguments.
+func TestControlPlane_ProgramsBelongToItsDirectory(t *testing.T) {
+	controlplane.Require(t)
+	require.Subset(t, strings.Fields(sh(t, `pgrep --list-name --full "$PWD/"`)), []string{"etcd", "kube-apiserver", "capi-core"})
 }

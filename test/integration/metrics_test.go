@@ -2,7 +2,16 @@ package integration
 
 import (
 	"encoding/json"
+	"fmt"
+	"maps"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
@@ -11,20 +20,32 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/require"
 
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
 func requireMetrics(t *testing.T) {
 	families := scrape(t, common.metrics)
-	for _, name := range []string{
-		"fivespot_reconciles_total", "fivespot_scheduledmachines", "fivespot_schedule_evaluations_total", "fivespot_drains_total",
-		"fivespot_evictions_total", "fivespot_leader", "fivespot_child_clusters", "fivespot_requests_total",
-	} {
-		require.Contains(t, families, name)
-	}
 	require.InDelta(t, 1, families["fivespot_leader"].GetMetric()[0].GetGauge().GetValue(), 0)
 	requireNoNamesInLabels(t, families)
 	requireReconcileIDs(t, common.Log())
+
+	// A query for a renamed metric returns nothing, and its alert never fires.
+	exported := slices.DeleteFunc(slices.Collect(maps.Keys(families)), func(name string) bool { return !strings.HasPrefix(name, "fivespot_") })
+	require.Subset(t, exported, metricsIn(t, "deploy/monitoring/rules.yaml"))
+	require.Subset(t, exported, metricsIn(t, "deploy/monitoring/dashboard.json"))
+	require.ElementsMatch(t, exported, metricsIn(t, "docs/on-call.md"), "every metric must be documented")
+}
+
+// metricsIn returns the metrics that a file names.
+func metricsIn(t *testing.T, file string) (names []string) {
+	for _, match := range regexp.MustCompile(`(fivespot_[a-z_]+?)(_bucket|_count|_sum)?\b`).FindAllSubmatch(readFile(t, "../..", file), -1) {
+		names = append(names, string(match[1]))
+	}
+	require.NotEmpty(t, names, file)
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // scrape returns all metrics, and checks those of the controller with Prometheus' linter.
@@ -71,4 +92,53 @@ func requireReconcileIDs(t *testing.T, log string) {
 			require.NotEmpty(t, entry.ReconcileID, line)
 		}
 	}
+}
+
+// startPrometheus starts a Prometheus that scrapes the controller every second, and returns its
+// address, or "" if it is not installed.
+func startPrometheus(t *testing.T, metrics string) string {
+	t.Helper()
+	binary, err := exec.LookPath("prometheus")
+	if err != nil {
+		return ""
+	}
+	dir, address := t.TempDir(), freeAddress(t)
+	config := fmt.Sprintf(`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: c, static_configs: [{targets: [%q]}]}]}`, metrics)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600))
+	p, err := process.Start(exec.Command(binary, "--config.file="+filepath.Join(dir, "prometheus.yml"),
+		"--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address))
+	require.NoError(t, err)
+	t.Cleanup(func() { p.End(syscall.SIGKILL) })
+	require.NoError(t, p.AwaitReady("http://"+address+"/-/ready"))
+	// increase() ignores changes before the first scrape.
+	require.Eventually(t, func() bool { return hasValues(address, "fivespot_leader") }, waitTimeout, poll, "Prometheus does not scrape")
+	return address
+}
+
+// requireDashboardValues runs every query of the dashboard, with values for the variables of
+// Grafana.
+func requireDashboardValues(t *testing.T, prometheus string) {
+	if prometheus == "" {
+		controlplane.Unavailable(t, "prometheus is not installed (Debian package prometheus)")
+	}
+	var dashboard struct {
+		Panels []struct {
+			Title   string
+			Targets []struct{ Expr string }
+		}
+	}
+	require.NoError(t, json.Unmarshal(readFile(t, "../..", "deploy", "monitoring", "dashboard.json"), &dashboard))
+	require.NotEmpty(t, dashboard.Panels)
+	for _, panel := range dashboard.Panels {
+		for _, target := range panel.Targets {
+			query := strings.NewReplacer("$__range:1m", "10s:1s", "$__range", "5m").Replace(target.Expr)
+			require.Eventually(t, func() bool { return hasValues(prometheus, query) }, waitTimeout, poll, "%s: %s", panel.Title, query)
+		}
+	}
+}
+
+// hasValues reports whether a query returns at least one series, and no NaN.
+func hasValues(prometheus, query string) bool {
+	body := get("http://" + prometheus + "/api/v1/query?query=" + url.QueryEscape(query))
+	return strings.Contains(body, `"value":[`) && !strings.Contains(body, `"NaN"`)
 }

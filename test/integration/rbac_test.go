@@ -2,9 +2,9 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"maps"
-	"slices"
+	"path"
 	"strings"
 	"testing"
 
@@ -20,65 +20,36 @@ import (
 )
 
 // requireUsedPermissions returns an error if the controller's roles have permissions that no
-// controller used in this test run.
+// controller of this version used in this test run.
 func requireUsedPermissions(ctx context.Context, l *testenv.Environment) error {
-	allowed, err := permissions(ctx, l)
-	if err != nil {
-		return err
-	}
-	err = l.Management.Audit(func(event controlplane.AuditEvent) {
-		if event.User.Username != testenv.ControllerUser {
-			return
-		}
-		delete(allowed, permission(event.Verb, event.ObjectRef.APIGroup, event.ObjectRef.Resource, event.ObjectRef.Subresource))
-		if strings.Contains(event.RequestURI, "sendInitialEvents=true") { // replaces a list; older servers get a list request
-			delete(allowed, permission("list", event.ObjectRef.APIGroup, event.ObjectRef.Resource, event.ObjectRef.Subresource))
-		}
-	})
-	if err != nil {
-		return err
-	}
 	// Released controllers need these during a rollout or after a rollback.
-	delete(allowed, "update scheduledmachines.5spot.finos.org")
-	delete(allowed, "update scheduledmachines/status.5spot.finos.org")
-	// The role names the group of the schedule providers, not their kinds.
-	maps.DeleteFunc(allowed, func(p string, _ bool) bool { return strings.HasSuffix(p, " *.spotschedules.5spot.finos.org") })
-	if unused := slices.Sorted(maps.Keys(allowed)); len(unused) > 0 {
-		return fmt.Errorf("the controller's roles have unused permissions: %s", strings.Join(unused, ", "))
-	}
-	return nil
-}
-
-// permissions returns the permissions of the deployed roles.
-func permissions(ctx context.Context, l *testenv.Environment) (map[string]bool, error) {
+	used := map[string]bool{"update 5spot.finos.org/scheduledmachines": true, "update 5spot.finos.org/scheduledmachines/status": true}
 	var cluster rbacv1.ClusterRole
-	if err := l.Admin.Get(ctx, types.NamespacedName{Name: "5spot-controller"}, &cluster); err != nil {
-		return nil, err
-	}
 	var own rbacv1.Role
-	if err := l.Admin.Get(ctx, types.NamespacedName{Namespace: controllerNamespace, Name: "5spot-controller-leader-election"}, &own); err != nil {
-		return nil, err
-	}
-	allowed := map[string]bool{}
+	err := errors.Join(
+		l.Admin.Get(ctx, types.NamespacedName{Name: "5spot-controller"}, &cluster),
+		l.Admin.Get(ctx, types.NamespacedName{Namespace: controllerNamespace, Name: "5spot-controller-leader-election"}, &own),
+		l.Management.Audit(func(event controlplane.AuditEvent) {
+			if event.User.UID == "" { // only the ServiceAccount's token has one; released controllers get a certificate
+				return
+			}
+			resource := path.Join(event.ObjectRef.APIGroup, event.ObjectRef.Resource, event.ObjectRef.Subresource)
+			used[event.Verb+" "+resource] = true
+			if strings.Contains(event.RequestURI, "sendInitialEvents=true") { // replaces a list; older servers get a list request
+				used["list "+resource] = true
+			}
+		}))
 	for _, rule := range append(cluster.Rules, own.Rules...) {
 		for _, verb := range rule.Verbs {
 			for _, resource := range rule.Resources {
-				resource, subresource, _ := strings.Cut(resource, "/")
-				allowed[permission(verb, rule.APIGroups[0], resource, subresource)] = true
+				// The role names the group of the schedule providers, not their kinds.
+				if resource = path.Join(rule.APIGroups[0], resource); !used[verb+" "+resource] && resource != "spotschedules.5spot.finos.org/*" {
+					err = errors.Join(err, fmt.Errorf("the controller does not use its permission to %s %s", verb, resource))
+				}
 			}
 		}
 	}
-	return allowed, nil
-}
-
-func permission(verb, group, resource, subresource string) string {
-	if subresource != "" {
-		resource += "/" + subresource
-	}
-	if group != "" {
-		resource += "." + group
-	}
-	return verb + " " + resource
+	return err
 }
 
 // controllerNamespace is the namespace of the controller.
@@ -98,6 +69,10 @@ func deploy(ctx context.Context, l *testenv.Environment) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	file.Contexts[file.CurrentContext].Namespace = testenv.Namespace
+	if err := clientcmd.WriteToFile(*file, l.Management.File("kubeconfig")); err != nil { // for sh
+		return nil, err
+	}
 	for _, user := range file.AuthInfos {
 		user.ClientCertificateData, user.ClientKeyData, user.Token = nil, nil, token
 	}
@@ -112,16 +87,12 @@ func TestNamespace_RightsInOneNamespaceSuffice(t *testing.T) {
 	kubectl(t, l.Management, "create rolebinding b -n team-b --clusterrole=5spot-controller --user=b")
 	kubectl(t, l.Management, "create role b -n kube-system --verb=get --resource=namespaces --resource-name=kube-system")
 	kubectl(t, l.Management, "create rolebinding b -n kube-system --role=b --user=b")
-	user, err := l.Management.User("b")
-	require.NoError(t, err)
-	kubeconfig, err := user.KubeConfig()
-	require.NoError(t, err)
-	startController(t, kubeconfig, "--namespace=team-b")
+	startController(t, kubeconfigOf(t, l.Management, "b"), "--namespace=team-b")
 
-	elsewhere := testenv.ScheduledMachine("elsewhere", "10.0.7.2")
+	elsewhere := testenv.ScheduledMachine("elsewhere", "127.0.7.2")
 	create(t, l, elsewhere)
 	require.NoError(t, stubk0smotron.CreateCluster(t.Context(), l.Admin, types.NamespacedName{Namespace: "team-b", Name: testenv.Cluster}, l.Child.Kubeconfig))
-	sm := testenv.ScheduledMachine("only-here", "10.0.7.3")
+	sm := testenv.ScheduledMachine("only-here", "127.0.7.3")
 	sm.Namespace = "team-b"
 	active(t, l, sm)
 	require.Empty(t, read(t, l, elsewhere).Finalizers)
@@ -130,7 +101,7 @@ func TestNamespace_RightsInOneNamespaceSuffice(t *testing.T) {
 // The controller's role only includes k0smotron's kinds.
 func TestDeletion_WithForbiddenKind(t *testing.T) {
 	l, _ := newEnvironment(t)
-	sm := testenv.ScheduledMachine("forbidden", "10.0.7.4")
+	sm := testenv.ScheduledMachine("forbidden", "127.0.7.4")
 	sm.Spec.InfrastructureSpec.Kind = "RemoteCluster"
 	create(t, l, sm)
 	awaitPhase(t, l, sm, v1alpha1.PhaseError)

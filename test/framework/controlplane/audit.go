@@ -13,10 +13,8 @@ type AuditEvent struct {
 	Verb       string
 	RequestURI string
 	UserAgent  string
-	User       struct{ Username string }
+	User       struct{ Username, UID string }
 	ObjectRef  struct{ APIGroup, Resource, Subresource, Namespace, Name string }
-	// ResponseStatus is empty until the request has ended.
-	ResponseStatus struct{ Code int }
 }
 
 // Audit calls each for every event in the API server's audit log.

@@ -100,11 +100,16 @@ func Start(o Options) (_ *ControlPlane, err error) {
 func (c *ControlPlane) environment(o Options, policy string) *envtest.Environment {
 	crds := o.CRDs
 	if o.CAPI {
-		crds = append([]string{filepath.Join(c.assets, capiCRDs)}, crds...)
+		// The others belong to features that are off, and would take seconds to install.
+		for _, pattern := range []string{"*_clusters.yaml", "*_machine*", "addons.*"} {
+			files, _ := filepath.Glob(filepath.Join(c.assets, capiCRDs, pattern))
+			crds = append(files, crds...)
+		}
 	}
 	env := &envtest.Environment{
 		BinaryAssetsDirectory:    c.assets,
 		CRDDirectoryPaths:        crds,
+		CRDInstallOptions:        envtest.CRDInstallOptions{MaxTime: startTimeout},
 		ErrorIfCRDPathMissing:    true,
 		ControlPlaneStartTimeout: startTimeout,
 		ControlPlaneStopTimeout:  stopTimeout,

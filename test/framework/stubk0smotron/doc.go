@@ -7,7 +7,8 @@
 //	// Now a Machine with a K0sWorkerConfig and a RemoteMachine becomes a Node of that child cluster.
 //
 // The management cluster needs Cluster API's CRDs and those of [CRDDirectory]. The API server of
-// the child cluster needs the Node authorizer.
+// the child cluster needs the Node authorizer. A Machine, its K0sWorkerConfig, its RemoteMachine
+// and its Node have the same name.
 //
 // # Implemented
 //
@@ -34,7 +35,8 @@
 //
 // # Not implemented
 //
-// SSH for all other hosts, containers, DaemonSet and mirror pods, pools, provision
+// SSH for all other hosts, containers, DaemonSet and mirror pods, pools, useSystemHostname,
+// restores, options of a RemoteMachine other than address, port, key and clean-up, provision
 // jobs, the delay between a Node's registration and its provider ID, and the scheduler and
 // controller manager of the child cluster. The not-ready taint of a new Node is therefore never
 // removed. The hosts are kept in memory: after a restart of the stub, a host that had joined sends

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // machineNameLabel is the label that k0smotron sets on a worker's Node through k0s.
@@ -22,29 +23,31 @@ const machineNameLabel = "k0smotron.io/machine-name"
 // heartbeatInterval is the time between two status updates of a Node.
 const heartbeatInterval = 10 * time.Second
 
+// podKillTime is the minimum time in which containers end that ignore SIGTERM.
+const podKillTime = 2 * time.Second
+
 // kubelet runs from the join of a host until it is stopped.
 type kubelet struct {
 	// client has the identity of the Node, so the Node authorizer and NodeRestriction apply to it.
-	client      kubernetes.Interface
-	id          identity
-	podKillTime time.Duration
+	client kubernetes.Interface
+	node   string
 }
 
-func (k *kubelet) register(ctx context.Context) error {
-	machineID := sha256.Sum256([]byte(k.id.address))
+func (k *kubelet) register(ctx context.Context, address, providerID string) error {
+	machineID := sha256.Sum256([]byte(address))
 	_, err := k.client.CoreV1().Nodes().Create(ctx, &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{
-			Name:   k.id.nodeName,
-			Labels: map[string]string{machineNameLabel: k.id.machineName, corev1.LabelHostname: k.id.nodeName, corev1.LabelOSStable: "linux"},
+			Name:   k.node,
+			Labels: map[string]string{machineNameLabel: k.node, corev1.LabelHostname: k.node, corev1.LabelOSStable: "linux"},
 		},
-		Spec: corev1.NodeSpec{ProviderID: k.id.providerID},
+		Spec: corev1.NodeSpec{ProviderID: providerID},
 		Status: corev1.NodeStatus{
-			Addresses:  []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: k.id.address}},
+			Addresses:  []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: address}},
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady", LastTransitionTime: metav1.Now()}},
 			NodeInfo:   corev1.NodeSystemInfo{MachineID: fmt.Sprintf("%x", machineID[:16]), KubeletVersion: "v1.37.2"},
 		},
 	}, metav1.CreateOptions{})
-	return existing(err)
+	return client.IgnoreAlreadyExists(err)
 }
 
 // run sends heartbeats and handles the Node's pods until ctx ends. A running kubelet does not
@@ -52,9 +55,9 @@ func (k *kubelet) register(ctx context.Context) error {
 func (k *kubelet) run(ctx context.Context) {
 	go wait.UntilWithContext(ctx, func(ctx context.Context) {
 		const beat = `{"status":{"conditions":[{"type":"Ready","status":"True","lastHeartbeatTime":%q}]}}`
-		_, _ = k.client.CoreV1().Nodes().PatchStatus(ctx, k.id.nodeName, fmt.Appendf(nil, beat, time.Now().Format(time.RFC3339))) // the next one follows
+		_, _ = k.client.CoreV1().Nodes().PatchStatus(ctx, k.node, fmt.Appendf(nil, beat, time.Now().Format(time.RFC3339))) // the next one follows
 	}, heartbeatInterval)
-	own := fields.OneTermEqualSelector("spec.nodeName", k.id.nodeName)
+	own := fields.OneTermEqualSelector("spec.nodeName", k.node)
 	_, pods := cache.NewInformerWithOptions(cache.InformerOptions{
 		ListerWatcher: cache.NewListWatchFromClient(k.client.CoreV1().RESTClient(), "pods", metav1.NamespaceAll, own),
 		ObjectType:    &corev1.Pod{},
@@ -72,7 +75,7 @@ func (k *kubelet) sync(ctx context.Context, pod *corev1.Pod) {
 		return
 	}
 	go func() {
-		for pause(ctx, k.podKillTime) == nil {
+		for pause(ctx, podKillTime) == nil {
 			err := k.remove(ctx, pod)
 			if err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
 				return

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"path/filepath"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
@@ -53,47 +55,29 @@ func stringField(object *unstructured.Unstructured, path ...string) string {
 	return value
 }
 
-// boolField returns the boolean at a path, or false.
-func boolField(object *unstructured.Unstructured, path ...string) bool {
-	value, _, _ := unstructured.NestedBool(object.Object, path...)
-	return value
+// readOwned reads an object and returns its Machine. It returns nil if the object does not exist,
+// or Cluster API has not set the owner yet.
+func (s *stub) readOwned(ctx context.Context, key client.ObjectKey, object client.Object) (*unstructured.Unstructured, error) {
+	if err := s.Get(ctx, key, object); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	if owner := metav1.GetControllerOf(object); owner == nil || owner.Kind != "Machine" {
+		return nil, nil
+	}
+	machine := newMachine()
+	return machine, s.Get(ctx, key, machine)
 }
 
-// owner returns the Machine that owns object, or nil if Cluster API has not set the owner yet.
-func owner(ctx context.Context, reader client.Reader, object *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	for _, reference := range object.GetOwnerReferences() {
-		gv, err := schema.ParseGroupVersion(reference.APIVersion)
-		if err != nil || gv.Group != clusterGroup || reference.Kind != "Machine" {
-			continue
-		}
-		machine := newMachine()
-		key := client.ObjectKey{Namespace: object.GetNamespace(), Name: reference.Name}
-		if err := reader.Get(ctx, key, machine); err != nil {
-			return nil, fmt.Errorf("reading Machine %s, the owner of %s %s: %w", key, object.GetKind(), object.GetName(), err)
-		}
-		return machine, nil
-	}
-	return nil, nil
+// mergePatch formats a JSON merge patch.
+func mergePatch(format string, args ...any) client.Patch {
+	return client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, args...))
 }
 
-// setStatus merges fields into an object's status.
-func setStatus(ctx context.Context, c client.Client, object *unstructured.Unstructured, fields map[string]any) error {
-	before := object.DeepCopy()
-	for name, value := range fields {
-		if err := unstructured.SetNestedField(object.Object, value, "status", name); err != nil {
-			return fmt.Errorf("setting status.%s of %s %s: %w", name, object.GetKind(), object.GetName(), err)
-		}
+// capiSecret returns a Secret in the format of Cluster API.
+func capiSecret(namespace, name, cluster string, value []byte) *corev1.Secret {
+	return &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{clusterNameLabel: cluster}},
+		Type:       "cluster.x-k8s.io/secret",
+		Data:       map[string][]byte{"value": value},
 	}
-	if err := c.Status().Patch(ctx, object, client.MergeFrom(before)); err != nil {
-		return fmt.Errorf("patching the status of %s %s: %w", object.GetKind(), object.GetName(), err)
-	}
-	return nil
-}
-
-// existing ignores "already exists" errors, because the object is from an earlier attempt.
-func existing(err error) error {
-	if apierrors.IsAlreadyExists(err) {
-		return nil
-	}
-	return err
 }

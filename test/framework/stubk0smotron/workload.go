@@ -10,19 +10,20 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/client-go/kubernetes"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // create creates running pods on a Node, in place of the scheduler and the workload controllers.
 // Their names contain the UID of the Machine, so that they differ from those of an earlier one.
-func (p Pods) create(ctx context.Context, admin kubernetes.Interface, id identity) error {
+func (p Pods) create(ctx context.Context, admin kubernetes.Interface, machine client.Object) error {
 	const running = `{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}`
 	pods := admin.CoreV1().Pods(metav1.NamespaceDefault)
 	for i := range p.Count {
 		pod := &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%.5s-%d", p.Name, id.machineUID, i), Labels: p.Labels},
-			Spec:       corev1.PodSpec{NodeName: id.nodeName, Containers: []corev1.Container{{Name: "main", Image: "example.test/main"}}},
+			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%.5s-%d", p.Name, machine.GetUID(), i), Labels: p.Labels},
+			Spec:       corev1.PodSpec{NodeName: machine.GetName(), Containers: []corev1.Container{{Name: "main", Image: "example.test/main"}}},
 		}
-		if _, err := pods.Create(ctx, pod, metav1.CreateOptions{}); existing(err) != nil {
+		if _, err := pods.Create(ctx, pod, metav1.CreateOptions{}); client.IgnoreAlreadyExists(err) != nil {
 			return err
 		}
 		if _, err := pods.Patch(ctx, pod.Name, types.MergePatchType, []byte(running), metav1.PatchOptions{}, "status"); err != nil {
@@ -43,7 +44,7 @@ func (p Pods) forbidEviction(ctx context.Context, admin kubernetes.Interface) er
 		ObjectMeta: metav1.ObjectMeta{Name: p.Name},
 		Spec:       policyv1.PodDisruptionBudgetSpec{MaxUnavailable: new(intstr.FromInt32(0)), Selector: &metav1.LabelSelector{MatchLabels: p.Labels}},
 	}, metav1.CreateOptions{})
-	if existing(err) != nil {
+	if client.IgnoreAlreadyExists(err) != nil {
 		return err
 	}
 	status := fmt.Appendf(nil, `{"status":{"observedGeneration":1,"expectedPods":%d,"currentHealthy":%[1]d,"desiredHealthy":%[1]d}}`, p.Count)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -120,7 +121,11 @@ func (w *Workstation) Await(ctx context.Context, state string) error {
 // AwaitState waits until the agent's state annotation contains a text, and returns the Node.
 func (w *Workstation) AwaitState(ctx context.Context, text string) (*corev1.Node, error) {
 	n := &corev1.Node{}
-	err := process.Await(ctx, waitTimeout, poll, "the agent state "+text, func(ctx context.Context) (bool, error) {
+	interval := poll
+	if testing.Testing() { // other tests need the processors
+		interval = 100 * time.Millisecond
+	}
+	err := process.Await(ctx, waitTimeout, interval, "the agent state "+text, func(ctx context.Context) (bool, error) {
 		err := w.Admin.Get(ctx, client.ObjectKey{Name: w.Name}, n)
 		return err == nil && strings.Contains(n.Annotations[reclaim.AnnotationAgentState], text), nil
 	})

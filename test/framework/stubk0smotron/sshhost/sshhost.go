@@ -8,8 +8,8 @@ package sshhost
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"path"
@@ -102,26 +102,16 @@ func (h Host) connect(ctx context.Context) (*session, error) {
 	})
 	if err != nil {
 		stop()
-		return nil, errors.Join(fmt.Errorf("failed to connect to host: %w", err), ignoreClosed(connection.Close()))
+		return nil, fmt.Errorf("failed to connect to host: %w", err) // NewClientConn has closed the connection
 	}
 	client := ssh.NewClient(handshake, channels, requests)
 	return &session{client: client, sudo: h.UseSudo, close: func() { stop(); _ = client.Close() }}, nil
 }
 
-func ignoreClosed(err error) error {
-	if errors.Is(err, net.ErrClosed) {
-		return nil
-	}
-	return err
-}
-
 // write creates the directory with the permissions of the file if it does not exist, like
 // k0smotron.
 func (s *session) write(file File) error {
-	mode := file.Permissions
-	if mode == "" {
-		mode = "0644"
-	}
+	mode := cmp.Or(file.Permissions, "0644")
 	target, directory := quote(file.Path), quote(path.Dir(file.Path))
 	for _, command := range []string{
 		fmt.Sprintf("[ -d %s ] || install -d -m %s %[1]s", directory, mode),

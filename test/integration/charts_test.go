@@ -1,14 +1,11 @@
-// Package charts tests the Helm charts that hack/install-files.sh makes.
-package charts
+package integration
 
 import (
-	"bytes"
 	"encoding/json"
-	"errors"
-	"io"
-	"os"
+	"maps"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,27 +16,22 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/yaml"
+	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/controller/manager"
-	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/compat/released"
 )
 
-const (
-	digest = "@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
-	image  = "registry.example.org/platform/5spot" + digest
-)
+const digest = "@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
 // If the schema lacks a flag, Helm cannot set it. If the controller lacks it, it does not start.
 func TestSchema_HasFlagsOfController(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(controlplane.Root(), "tools/charts/management/values.schema.json"))
-	require.NoError(t, err)
 	var schema struct {
 		Properties struct {
 			Flags struct{ Properties map[string]any }
 		}
 	}
-	require.NoError(t, json.Unmarshal(text, &schema))
+	require.NoError(t, json.Unmarshal(readFile(t, "../..", "tools/charts/management/values.schema.json"), &schema))
 	settable := schema.Properties.Flags.Properties
 	manager.Command().Flags().VisitAll(func(flag *pflag.Flag) {
 		switch flag.Name {
@@ -53,14 +45,25 @@ func TestSchema_HasFlagsOfController(t *testing.T) {
 }
 
 func TestChart_RendersInstallManifests(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds kustomize and helm: not run with -short")
+	}
+	t.Parallel()
+	tree := released.Current(t)
+	program := tree.Run(t, "go", "tool", "-modfile=tools/helm/go.mod", "-n", "helm")
 	for _, role := range []string{"management", "child"} {
 		t.Run(role, func(t *testing.T) {
-			files := build(t, role)
-			out, err := helm(t, "lint", "--strict", files.chart)
+			dir := t.TempDir()
+			tree.Run(t, "env", "SOURCE_DATE_EPOCH=0", "hack/install-files.sh", role, "v0.1.0", "registry.example.org/platform/5spot"+digest, dir)
+			c := chart{program, filepath.Join(dir, "5spot-"+role+"-0.1.0.tgz")}
+			if role == "management" {
+				t.Run("values", c.testValues)
+			}
+			out, err := c.helm(t, "lint", "--strict")
 			require.NoError(t, err, out)
 
-			want := files.manifests(t)
-			got := template(t, files.chart)
+			want := objects(t, string(readFile(t, dir, "install-"+role+".yaml")))
+			got := c.template(t)
 			for name, object := range got {
 				if strings.HasPrefix(name, "CustomResourceDefinition ") {
 					annotations := object.GetAnnotations()
@@ -71,21 +74,20 @@ func TestChart_RendersInstallManifests(t *testing.T) {
 			}
 			require.Equal(t, want, got)
 
-			placed, err := helm(t, "template", "5spot", files.chart, "--set=imagePullSecrets[0].name=registry,nodeSelector.site=zurich",
+			placed, err := c.helm(t, "template", "5spot", "--set=imagePullSecrets[0].name=registry,nodeSelector.site=zurich",
 				"--set=tolerations[0].operator=Exists,tolerations[0].effect=NoSchedule")
 			require.NoError(t, err, placed)
 			require.Regexp(t, `(?s)imagePullSecrets: \S+"registry".*nodeSelector: \S+"zurich".*tolerations: \S+"NoSchedule"`, placed)
 
 			// Helm creates the namespace of the release, and fails if the chart contains it as well.
 			delete(want, "Namespace 5spot-system")
-			require.ElementsMatch(t, names(want), names(template(t, files.chart, "--namespace=5spot-system")))
+			require.Equal(t, slices.Sorted(maps.Keys(want)), slices.Sorted(maps.Keys(c.template(t, "--namespace=5spot-system"))))
 		})
 	}
 }
 
-func TestChart_AppliesValues(t *testing.T) {
-	chart := build(t, "management").chart
-	objects := template(t, chart, "--set=replicas=3,namespace=lending,flags.max-joins=9,flags.namespace=team-a,flags.suspend-eject=true,resources.limits.memory=1Gi",
+func (c chart) testValues(t *testing.T) {
+	objects := c.template(t, "--set=replicas=3,namespace=lending,flags.max-joins=9,flags.namespace=team-a,flags.suspend-eject=true,resources.limits.memory=1Gi",
 		"--set=image.repository=mirror.example.org:5000/5spot")
 	deployment := &appsv1.Deployment{}
 	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(objects["Deployment 5spot-controller lending"].Object, deployment))
@@ -101,81 +103,43 @@ func TestChart_AppliesValues(t *testing.T) {
 	}
 
 	for _, wrong := range []string{"flags.max-join=9", "replicas=two", "image.digest=latest", "imagePullPolicy=Always"} {
-		out, err := helm(t, "template", "5spot", chart, "--set="+wrong)
+		out, err := c.helm(t, "template", "5spot", "--set="+wrong)
 		require.Error(t, err, wrong)
 		require.Contains(t, out, "values don't meet the specifications of the schema", wrong)
 	}
 }
 
-// files are the files that install-files.sh creates for a role.
-type files struct{ manifest, chart string }
+// chart has the paths of Helm and of a chart.
+type chart struct{ program, file string }
 
-func build(t *testing.T, role string) files {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("builds kustomize and helm: not run with -short")
-	}
-	dir := t.TempDir()
-	make := exec.CommandContext(t.Context(), filepath.Join(controlplane.Root(), "hack/install-files.sh"), role, "v0.1.0", image, dir)
-	make.Env = append(os.Environ(), "SOURCE_DATE_EPOCH=0")
-	out, err := make.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return files{filepath.Join(dir, "install-"+role+".yaml"), filepath.Join(dir, "5spot-"+role+"-0.1.0.tgz")}
+// helm runs a command on the chart, and returns its output.
+func (c chart) helm(t *testing.T, args ...string) (string, error) {
+	cmd := exec.CommandContext(t.Context(), c.program, append(args, c.file)...)
+	cmd.Env = []string{"HOME=" + t.TempDir()}
+	out, err := cmd.CombinedOutput()
+	return string(out), err
 }
 
-func (f files) manifests(t *testing.T) map[string]*unstructured.Unstructured {
+func (c chart) template(t *testing.T, flags ...string) map[string]*unstructured.Unstructured {
 	t.Helper()
-	text, err := os.ReadFile(f.manifest)
-	require.NoError(t, err)
-	return objects(t, string(text))
-}
-
-func template(t *testing.T, chart string, flags ...string) map[string]*unstructured.Unstructured {
-	t.Helper()
-	out, err := helm(t, append([]string{"template", "5spot", chart}, flags...)...)
+	out, err := c.helm(t, append([]string{"template", "5spot"}, flags...)...)
 	require.NoError(t, err, out)
 	return objects(t, out)
-}
-
-// helm runs Helm and returns its output, or its error messages.
-func helm(t *testing.T, args ...string) (string, error) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"tool", "-modfile=tools/helm/go.mod", "helm"}, args...)...)
-	cmd.Dir = controlplane.Root()
-	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+t.TempDir(), "HELM_CONFIG_HOME="+t.TempDir(), "HELM_DATA_HOME="+t.TempDir())
-	var complaints bytes.Buffer
-	cmd.Stderr = &complaints
-	out, err := cmd.Output()
-	if err != nil {
-		return complaints.String(), err
-	}
-	return string(out), nil
 }
 
 // objects returns the objects of a YAML file by kind and name.
 func objects(t *testing.T, text string) map[string]*unstructured.Unstructured {
 	t.Helper()
 	found := map[string]*unstructured.Unstructured{}
-	for documents := yaml.NewYAMLOrJSONDecoder(strings.NewReader(text), 4096); ; {
+	for document := range strings.SplitSeq(text, "\n---") {
 		object := &unstructured.Unstructured{}
-		err := documents.Decode(&object.Object)
-		if errors.Is(err, io.EOF) {
-			return found
-		}
-		require.NoError(t, err)
+		require.NoError(t, yaml.Unmarshal([]byte(document+"\n"), &object.Object))
 		if object.Object == nil {
 			continue // the document has only comments
 		}
 		name := strings.TrimSpace(object.GetKind() + " " + object.GetName() + " " + strings.TrimPrefix(object.GetNamespace(), "5spot-system"))
 		require.NotContains(t, found, name)
 		found[name] = object
-	}
-}
-
-func names(objects map[string]*unstructured.Unstructured) []string {
-	var found []string
-	for name := range objects {
-		found = append(found, name)
 	}
 	return found
 }

@@ -1,9 +1,10 @@
-package migration
+package integration
 
 import (
 	"cmp"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"text/template"
 
@@ -34,17 +35,21 @@ type origin struct {
 	lent, disabled string
 }
 
+// It runs the commands of docs/versions.md: from each earlier definition to this one, and back.
 func TestMigration_ThereAndBack(t *testing.T) {
-	e := newEnvironment(t)
-	user, err := e.Child.User("5spot")
-	require.NoError(t, err)
-	limited, err := user.KubeConfig()
-	require.NoError(t, err)
-	e.write(t, "config", string(limited))
-	e.sh(t, `kubectl apply --server-side -k "$ROOT/deploy/schedules"; kubectl create secret generic limited --from-file=config
+	changeInstallation(t)
+	t.Cleanup(func() {
+		sh(t, `kubectl --kubeconfig child.kubeconfig delete -f "$ROOT/deploy/node-agent/daemonset.yaml" -n 5spot-system`)
+	})
+	writeFile(t, "child.kubeconfig", string(shared.Child.Kubeconfig))
+	writeFile(t, "config", string(kubeconfigOf(t, shared.Child, "5spot")))
+	sh(t, `build() { for d; do echo ---; kubectl kustomize "$ROOT/deploy/$d"; done; }
+		build controller admission/management >install-management.yaml
+		build node-agent admission/child >install-child.yaml
+		kubectl apply --server-side -k "$ROOT/deploy/schedules"; kubectl create secret generic limited --from-file=config
 		kubectl --kubeconfig child.kubeconfig apply --server-side -f install-child.yaml; `+documented(t, "secure.md", "Another kubeconfig"))
-	e.create(t, object(t, providers, "TimeBasedSpotSchedule", "always", "spec: {"+always+"}"))
-	t.Run("this version", e.testThisVersion)
+	createObject(t, object(t, providers, "TimeBasedSpotSchedule", "always", "spec: {"+always+"}"))
+	t.Run("this version", testThisVersion)
 	const disabled = "schedule: {enabled: false, " + always + "}"
 	for _, o := range []origin{
 		{"rust-03", "", "v1beta1", reference + ", priority: 200, kubeconfigSecretRef: {name: limited, key: config}, kata: {kind: Secret, name: kata}", reference + ", enabled: false"},
@@ -52,7 +57,7 @@ func TestMigration_ThereAndBack(t *testing.T) {
 		{"first", "1a674e56591922aac112b10b5a8bb73b9034dffb", "v1alpha1", inline, disabled},
 		{"second", "e7c6a127cab136186832b3588bd9b837b3f39ca3", "v1alpha1", "schedule: {except: ['2001-01-01'], windows: [{" + always + "}]}, returnAfter: 1h", disabled},
 	} {
-		t.Run(o.name, func(t *testing.T) { e.testOrigin(t, o) })
+		t.Run(o.name, func(t *testing.T) { testOrigin(t, o) })
 	}
 }
 
@@ -64,43 +69,43 @@ func scheduledMachine(t *testing.T, version, name, spec string) *unstructured.Un
 		infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta1, kind: RemoteMachine, spec: {address: `+name+`.invalid}}, `+spec+"}")
 }
 
-func (e environment) testOrigin(t *testing.T, o origin) {
-	e.write(t, "earlier-crd.yaml", o.definition(t))
-	e.sh(t, `rm -rf cache; kubectl get sm -o name | xargs -r kubectl patch --type=merge -p 'metadata: {finalizers: null}'
-		kubectl delete crd scheduledmachines.5spot.finos.org; kubectl apply -f earlier-crd.yaml; rm -r cache`)
-	lent := e.create(t, scheduledMachine(t, o.version, o.name, o.lent))
-	disabled := e.create(t, scheduledMachine(t, o.version, o.name+"-off", o.disabled))
+func testOrigin(t *testing.T, o origin) {
+	writeFile(t, "earlier-crd.yaml", o.definition(t))
+	uninstall(t)
+	sh(t, `kubectl apply -f earlier-crd.yaml; rm -r cache`)
+	lent := createObject(t, scheduledMachine(t, o.version, o.name, o.lent))
+	disabled := createObject(t, scheduledMachine(t, o.version, o.name+"-off", o.disabled))
 	specs := map[*unstructured.Unstructured]any{lent: lent.DeepCopy().Object["spec"], disabled: disabled.DeepCopy().Object["spec"]}
-	machine := e.join(t, lent, o.commit == "")
+	machine := joinAsBefore(t, lent, o.commit == "")
 	uid := machine.GetUID()
 
 	if o.commit == "" {
-		e.sh(t, documented(t, "versions.md", "Move from the version in Rust")+documented(t, "versions.md", "What differs afterwards"))
+		sh(t, documented(t, "versions.md", "Move from the version in Rust")+documented(t, "versions.md", "What differs afterwards"))
 	} else {
-		e.sh(t, "kubectl apply --server-side --force-conflicts -f install-management.yaml")
+		sh(t, "kubectl apply --server-side --force-conflicts -f install-management.yaml")
 	}
-	stop := e.startController(t)
-	e.await(t, lent, "phase:Active", "ready:true", "reason:TaintsApplied", "reason:Installing")
-	e.await(t, disabled, "phase:Disabled", "ready:false")
+	controller := startController(t, kubeconfigOf(t, shared.Management, testenv.ControllerUser))
+	await(t, lent, "phase:Active", "ready:true", "reason:TaintsApplied", "reason:Installing")
+	await(t, disabled, "phase:Disabled", "ready:false")
 	for sm, spec := range specs {
 		require.Subset(t, sm.Object["spec"], spec)
 	}
 	if o.version == "v1beta1" {
-		e.await(t, lent, "reason:KataNotSupported", "TimeBasedSpotSchedule always is active", "afterReclaim:DisableSchedule")
+		await(t, lent, "reason:KataNotSupported", "TimeBasedSpotSchedule always is active", "afterReclaim:DisableSchedule")
 	}
 	// Disabled in the field that the earlier version does not have.
-	e.patch(t, disabled, cmp.Or(map[string]string{"v1beta1": "spec: {enabled: true, schedule: {enabled: false}}"}[o.version], "spec: {enabled: false, schedule: {enabled: true}}"))
-	stop()
+	patch(t, disabled, cmp.Or(map[string]string{"v1beta1": "spec: {enabled: true, schedule: {enabled: false}}"}[o.version], "spec: {enabled: false, schedule: {enabled: true}}"))
+	controller.End(syscall.SIGTERM)
 
-	e.sh(t, "version="+o.version+"\n"+documented(t, "versions.md", "Go back to an earlier definition"))
+	sh(t, "version="+o.version+"\n"+documented(t, "versions.md", "Go back to an earlier definition"))
 	for sm, spec := range specs {
 		eventually(t, func(c *assert.CollectT) {
-			require.NoError(c, e.Admin.Get(t.Context(), client.ObjectKeyFromObject(sm), sm))
+			require.NoError(c, shared.Admin.Get(t.Context(), client.ObjectKeyFromObject(sm), sm))
 			require.Equal(c, spec, sm.Object["spec"])
 		})
-		e.requireValid(t, sm)
+		requireValid(t, sm)
 	}
-	e.await(t, machine, "uid:"+string(uid), v1alpha1.OwnerUIDAnnotation)
+	await(t, machine, "uid:"+string(uid), v1alpha1.OwnerUIDAnnotation)
 	require.Nil(t, machine.GetDeletionTimestamp())
 }
 
@@ -120,7 +125,7 @@ func (o origin) definition(t *testing.T) string {
 
 // join creates the objects and the status of a lent machine as an earlier controller did, and returns
 // the Machine.
-func (e environment) join(t *testing.T, u *unstructured.Unstructured, rust bool) *unstructured.Unstructured {
+func joinAsBefore(t *testing.T, u *unstructured.Unstructured, rust bool) *unstructured.Unstructured {
 	t.Helper()
 	sm := &v1alpha1.ScheduledMachine{}
 	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, sm))
@@ -130,11 +135,11 @@ func (e environment) join(t *testing.T, u *unstructured.Unstructured, rust bool)
 		machine.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(u, u.GroupVersionKind())})
 	}
 	for _, from := range []v1alpha1.ObjectTemplate{sm.Spec.BootstrapSpec, sm.Spec.InfrastructureSpec} {
-		e.create(t, object(t, from.APIVersion, from.Kind, sm.Name, "spec: "+string(from.Spec.Raw)))
+		createObject(t, object(t, from.APIVersion, from.Kind, sm.Name, "spec: "+string(from.Spec.Raw)))
 	}
-	e.await(t, e.create(t, machine), "nodeRef:")
+	await(t, createObject(t, machine), "nodeRef:")
 	const at = "'2026-10-15T08:00:00.123456789+00:00'"
-	require.NoError(t, e.Admin.Status().Patch(t.Context(), u, merge(t, `status: {phase: Active, inSchedule: true, lastScheduledTime: `+at+`,
+	require.NoError(t, shared.Admin.Status().Patch(t.Context(), u, mergePatch(`status: {phase: Active, inSchedule: true, lastScheduledTime: `+at+`,
 		nodeRef: {apiVersion: v1, kind: Node, name: `+sm.Name+`},
 		conditions: [{type: ReferencesValid, status: "True", reason: Valid, message: "", lastTransitionTime: `+at+`}]}`)))
 	return machine
@@ -142,13 +147,13 @@ func (e environment) join(t *testing.T, u *unstructured.Unstructured, rust bool)
 
 // requireValid checks an object against the installed definition. It writes a copy, because an update
 // does not validate unchanged fields.
-func (e environment) requireValid(t *testing.T, sm *unstructured.Unstructured) {
+func requireValid(t *testing.T, sm *unstructured.Unstructured) {
 	t.Helper()
 	for _, name := range []string{sm.GetName(), sm.GetName() + "-copy"} {
 		applied := object(t, sm.GetAPIVersion(), sm.GetKind(), name, "")
 		applied.Object["spec"] = sm.Object["spec"]
-		require.NoError(t, e.Admin.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(applied), client.FieldOwner("git")))
+		require.NoError(t, shared.Admin.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(applied), client.FieldOwner("git")))
 		applied.Object["status"] = sm.Object["status"]
-		require.NoError(t, e.Admin.Status().Update(t.Context(), applied))
+		require.NoError(t, shared.Admin.Status().Update(t.Context(), applied))
 	}
 }

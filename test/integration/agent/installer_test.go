@@ -1,4 +1,4 @@
-package installer
+package agent
 
 import (
 	"fmt"
@@ -9,10 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
-func TestInstaller(t *testing.T) {
-	s := newEnvironment(t)
+// testInstaller gives the installer only the rights of its pod: no capabilities, the mounts that it
+// needs, and its ServiceAccount.
+func testInstaller(t *testing.T, cp *controlplane.ControlPlane, binary string) {
+	s := newEnvironment(t, cp, binary)
 	s.scene("the agent follows label, ConfigMap and image", followsChanges)
 	s.scene("deleting the Node uninstalls the agent, and the journal explains the removal", goesWithTheNode)
 	s.scene("an agent without installer waits, serves the next Node, and is uninstalled by hand", leftBehind)

@@ -1,6 +1,4 @@
-// Package installer tests the installer as a process, with a real systemd and API server. It has
-// only the rights of its pod: no capabilities, the mounts that it needs, and its ServiceAccount.
-package installer
+package agent
 
 import (
 	"context"
@@ -8,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -24,10 +21,7 @@ import (
 )
 
 const (
-	waitTimeout = 2 * time.Minute
-	poll        = 200 * time.Millisecond
-
-	nodeName  = "ws-1"
+	nodeName  = "installed"
 	setName   = "5spot-reclaim-agent"
 	program   = "/usr/local/bin/5spot-reclaim-agent"
 	unit      = "5spot-reclaim-agent.service"
@@ -55,36 +49,22 @@ type environment struct {
 
 // newEnvironment creates the directories that a pod's mounts would create, the kubelet's
 // credential, and two images of the installer.
-func newEnvironment(t *testing.T) *environment {
-	cp := controlplane.ForTest(t, controlplane.Options{})
-	s := &environment{t: t, cp: cp, host: systemdnode.Boot(t, systemdnode.Options{Name: nodeName, Furnish: furnish})}
-	var err error
+func newEnvironment(t *testing.T, cp *controlplane.ControlPlane, binary string) *environment {
+	s := &environment{t: t, cp: cp, host: systemdnode.Boot(t, systemdnode.Options{Name: nodeName})}
+	s.host.Run("mkdir", "-p", "/etc/5spot", filepath.Dir(record))
+	content, err := os.ReadFile(binary)
+	require.NoError(t, err)
+	write(t, s.host.Path(image), string(content))
+	write(t, s.host.Path(nextImage), string(content)+"\x00")
 	s.lent, err = workstation.New(cp, nodeName, s.host.Path("/var/lib/k0s"))
 	require.NoError(t, err)
 	s.admin = s.lent.Admin
-	s.buildImages()
-	s.kubectl("apply", "-k", "deploy/node-agent")
-	s.mountToken()
+	s.kubectl("apply", "--server-side", "-k", "deploy/node-agent")
+	const secrets = "/run/secrets/kubernetes.io/serviceaccount/"
+	write(t, s.host.Path(secrets+"token"), s.kubectl("create", "token", "-n", reclaim.Namespace, setName))
+	write(t, s.host.Path(secrets+"ca.crt"), string(cp.Config.CAData))
 	s.pristine = s.files()
 	return s
-}
-
-func furnish(root string) error {
-	for _, dir := range []string{"etc/5spot", "var/lib/5spot-reclaim-agent", "var/lib/k0s", filepath.Dir(image), filepath.Dir(nextImage)} {
-		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// buildImages builds two images, which differ by a byte after the end of the binary.
-func (s *environment) buildImages() {
-	_, err := workstation.BuildAgent(s.t.Context(), s.host.Path(filepath.Dir(image)))
-	require.NoError(s.t, err)
-	content, err := os.ReadFile(s.host.Path(image))
-	require.NoError(s.t, err)
-	require.NoError(s.t, os.WriteFile(s.host.Path(nextImage), append(content, 0), 0o755))
 }
 
 func (s *environment) files() map[string]string {
@@ -96,15 +76,6 @@ func (s *environment) kubectl(args ...string) string {
 	out, err := s.cp.RunKubectl(s.t.Context(), args...)
 	require.NoError(s.t, err)
 	return out
-}
-
-// mountToken stores a token of the installer's ServiceAccount where a pod expects it.
-func (s *environment) mountToken() {
-	token := s.kubectl("create", "token", "-n", reclaim.Namespace, setName)
-	secrets := s.host.Path("/run/secrets/kubernetes.io/serviceaccount")
-	require.NoError(s.t, os.MkdirAll(secrets, 0o755))
-	require.NoError(s.t, os.WriteFile(filepath.Join(secrets, "token"), []byte(token), 0o600))
-	require.NoError(s.t, os.WriteFile(filepath.Join(secrets, "ca.crt"), s.cp.Config.CAData, 0o600))
 }
 
 // scene is a subtest with a new Node and ConfigMap. Afterwards the agent is uninstalled.
@@ -190,18 +161,12 @@ func (s *environment) awaitAgent(text string) {
 }
 
 // warnings returns the events on the Node with that reason.
-func (s *environment) warnings(reason string) []string {
+func (s *environment) warnings(reason string) []corev1.Event {
 	s.t.Helper()
 	events := &corev1.EventList{}
-	require.NoError(s.t, s.admin.List(s.t.Context(), events, client.InNamespace("default")))
-	n := s.node()
-	var found []string
-	for _, e := range events.Items {
-		if e.InvolvedObject.UID == n.UID && e.Reason == reason && e.Type == corev1.EventTypeWarning {
-			found = append(found, e.Message)
-		}
-	}
-	return found
+	require.NoError(s.t, s.admin.List(s.t.Context(), events, client.InNamespace("default"),
+		client.MatchingFields{"involvedObject.uid": string(s.node().UID), "reason": reason, "type": corev1.EventTypeWarning}))
+	return events.Items
 }
 
 // show returns a property of the agent's unit.
@@ -218,4 +183,11 @@ func (l later) String() string { return l() }
 func (s *environment) journal() string {
 	out, _ := s.host.Enter("journalctl", "--no-pager", "-n", "60", "-u", unit, "-u", "pod-*").CombinedOutput()
 	return string(out)
+}
+
+// write creates a file and its directory.
+func write(t *testing.T, path, content string) {
+	t.Helper()
+	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o755))
 }

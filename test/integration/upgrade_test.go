@@ -1,0 +1,170 @@
+package integration
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/agentconfig"
+	"5spot.finos.org/node-reclaim/test/compat/released"
+	"5spot.finos.org/node-reclaim/test/framework/process"
+	"5spot.finos.org/node-reclaim/test/framework/testenv"
+)
+
+func TestUpgrade_KeepsMachinesAndReclaimsInEveryOrder(t *testing.T) {
+	changeInstallation(t)
+	for i, commit := range released.Commits() {
+		t.Run(commit, func(t *testing.T) { upgradeFrom(t, &upgrade{hosts: 100 * i}, released.Checkout(t, commit)) })
+	}
+}
+
+// upgrade has the running controller, and the number of the last host.
+type upgrade struct {
+	controller *process.Process
+	hosts      int
+}
+
+func upgradeFrom(t *testing.T, e *upgrade, old released.Tree) {
+	current, oldProgram, newProgram := released.Current(t), old.Build(t, "controller"), os.Args[0]
+	uninstall(t)
+	leaveOut(t, old, "service.yaml") // Kubernetes before 1.36 refuses the name that the first release gave it
+	install(t, old)
+	e.run(t, oldProgram)
+	lent := e.lend(t, 6)
+	kept, leaving, drained := lent[3], lent[4], lent[5]
+	keptUID := machineOf(t, shared, kept.Name).GetUID()
+
+	// The hook keeps this removal in progress until the controller is replaced.
+	const hook = `{"metadata":{"annotations":{"pre-terminate.delete.hook.machine.cluster.x-k8s.io/test":`
+	patch(t, machineOf(t, shared, leaving.Name), hook+`""}}}`)
+	require.NoError(t, annotate(t, shared, leaving.Name, leaving.Name, request[:2]...))
+	require.Eventually(t, func() bool { return read(t, shared, leaving).Status.Reclaim != nil }, waitTimeout, poll)
+
+	e.run(t, newProgram)
+	patch(t, machineOf(t, shared, leaving.Name), hook+`null}}}`)
+	patch(t, drained, `{"spec":{"schedule":{"daysOfWeek":["`+time.Now().UTC().AddDate(0, 0, 3).Format("Mon")+`"]}}}`)
+	joined := e.lend(t, 1)[0]
+	awaitProtected(t, joined)
+	reclaimAfter(t, "only the image", lent[0])
+	awaitRemoved(t, shared, leaving)
+	// Without evictions, the drain would take its timeout of an hour.
+	awaitPhase(t, shared, drained, v1alpha1.PhaseInactive)
+
+	kubectl(t, shared.Management, "apply --server-side -k deploy/crds")
+	reclaimAfter(t, "the old role", lent[1])
+
+	install(t, current)
+	e.run(t, oldProgram)
+	reclaimAfter(t, "only the manifests", lent[2])
+
+	e.run(t, newProgram)
+	awaitProtected(t, kept)
+
+	leaveOut(t, old, "../crds")
+	install(t, old)
+	e.run(t, oldProgram)
+	reclaimAfter(t, "one step back", joined)
+
+	install(t, current)
+	e.run(t, newProgram)
+	awaitProtected(t, kept)
+	require.Equal(t, keptUID, machineOf(t, shared, kept.Name).GetUID(), "no version may replace a lent Machine")
+	require.Zero(t, reclaimEvents(t, shared, kept))
+	for _, sm := range lent[:3] {
+		awaitRemoved(t, shared, sm) // and none may return a reclaimed one
+	}
+	patch(t, joined, `{"metadata":{"annotations":{"5spot.finos.org/release":"`+awaitRemoved(t, shared, joined).ID+`"}}}`)
+	reclaimAfter(t, "the complete upgrade", kept)
+	awaitPhase(t, shared, joined, v1alpha1.PhaseActive)
+	sh(t, "rm -r cache; kubectl delete scheduledmachines --all --timeout=2m")
+}
+
+// leaveOut removes a resource from the controller's manifests of a released version.
+func leaveOut(t *testing.T, tree released.Tree, resource string) {
+	t.Helper()
+	const file = "deploy/controller/kustomization.yaml"
+	require.NoError(t, os.WriteFile(tree.Path(file), []byte(strings.Replace(tree.Read(t, file), "  - "+resource+"\n", "", 1)), 0o600))
+}
+
+// run replaces the controller by a program, with the arguments and variables of the Deployment that
+// is installed.
+func (e *upgrade) run(t *testing.T, program string) {
+	t.Helper()
+	if e.controller != nil {
+		e.controller.End(syscall.SIGTERM)
+	}
+	var deployment appsv1.Deployment
+	require.NoError(t, shared.Admin.Get(t.Context(), types.NamespacedName{Namespace: "5spot-system", Name: "5spot-controller"}, &deployment))
+	container := deployment.Spec.Template.Spec.Containers[0]
+	t.Setenv("FIVESPOT_PROBE_HOSTS", "false")
+	for _, variable := range container.Env {
+		t.Setenv(variable.Name, cmp.Or(variable.Value, deployment.Namespace))
+		defer os.Unsetenv(variable.Name)
+	}
+	p, err := shared.StartControllerOf(program, kubeconfigOf(t, shared.Management, testenv.ControllerUser),
+		append(container.Args, "--health-address=0", "--metrics-address=0", "--leader-elect")...)
+	require.NoError(t, err)
+	e.controller = p
+	t.Cleanup(func() { p.End(syscall.SIGTERM) })
+	logOnFailure(t, p)
+}
+
+// lend returns machines that are Active, with the agent of the first release armed on each: the
+// DaemonSet is upgraded last.
+func (e *upgrade) lend(t *testing.T, count int) (machines []*v1alpha1.ScheduledMachine) {
+	t.Helper()
+	for range count {
+		e.hosts++
+		sm := testenv.ScheduledMachine(fmt.Sprint("upgraded-", e.hosts), fmt.Sprint("127.1.0.", e.hosts), "java")
+		sm.Spec.GracefulShutdownTimeout, sm.Spec.NodeDrainTimeout = "0s", "1h"
+		eventually(t, func(c *assert.CollectT) { require.NoError(c, shared.Admin.Create(t.Context(), sm)) }) // the definition is new
+		machines = append(machines, sm)
+	}
+	for _, sm := range machines {
+		awaitPhase(t, shared, sm, v1alpha1.PhaseActive)
+		const armed = `{"state":"armed","rung":"proc-connector","configHash":"2373b52873d1cf0e","version":"v0"}`
+		require.NoError(t, annotate(t, shared, sm.Name, sm.Name, reclaim.AnnotationAgentState+"="+armed))
+	}
+	return machines
+}
+
+// install applies the manifests of a version, in the documented order.
+func install(t *testing.T, tree released.Tree) {
+	t.Helper()
+	for _, directory := range []string{"deploy/controller", "deploy/admission/management"} {
+		sh(t, "kubectl apply --server-side -k "+strconv.Quote(tree.Path(directory)))
+	}
+}
+
+// awaitProtected waits until the controller has found the agent armed, and the Node takes pods.
+func awaitProtected(t *testing.T, sm *v1alpha1.ScheduledMachine) {
+	t.Helper()
+	patch(t, sm, fmt.Sprintf("spec: {priority: %d}", sm.Generation)) // the new generation shows that this controller is up
+	eventually(t, func(c *assert.CollectT) {
+		status, node := read(t, shared, sm).Status, childNode(t, shared, sm.Name)
+		agent := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAgentReady)
+		require.True(c, status.Phase == v1alpha1.PhaseActive && agent != nil && agent.Status == "True" && agent.ObservedGeneration >= sm.Generation, "%+v", status)
+		require.True(c, node.UID != "" && !agentconfig.Tainted(node))
+	})
+}
+
+// reclaimAfter has the running controller remove a machine.
+func reclaimAfter(t *testing.T, upgraded string, sm *v1alpha1.ScheduledMachine) {
+	t.Helper()
+	t.Log(upgraded)
+	awaitProtected(t, sm)
+	reclaimMachine(t, shared, sm, request[:2]...)
+}
