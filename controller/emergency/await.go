@@ -11,6 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
@@ -84,9 +85,14 @@ func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *corev1.Node)
 }
 
 // awaitVolumes waits until the kubelet has unmounted the volumes of the deleted pods. Without Node
-// and kubelet, the attach/detach controller would block them for six minutes.
+// and kubelet, the attach/detach controller would block them for six minutes. A lost connection
+// does not end the wait, nor does a restart until its first attempt to connect has a result.
 func (r *Reconciler) awaitVolumes(ctx context.Context, s *scope) (time.Duration, error) {
-	if (r.within(s.steps.ObservedAt, volumeTimeout) || r.within(s.known.hostBackAt, volumeTimeout)) && drain.UsesVolumes(s.node(ctx)) {
+	if s.child != nil {
+		s.known.usesVolumes = drain.UsesVolumes(s.node(ctx))
+	}
+	restarted := s.steps.NodeUID != "" && errors.Is(s.childErr, childcluster.ErrConnecting)
+	if (s.known.usesVolumes || restarted) && (r.within(s.steps.ObservedAt, volumeTimeout) || r.within(s.known.hostBackAt, volumeTimeout)) {
 		return pollInterval, nil
 	}
 	return 0, nil

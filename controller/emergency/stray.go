@@ -50,28 +50,49 @@ func (r *Reconciler) deleteStrayNode(ctx context.Context, s *scope) (ctrl.Result
 	} else if !stray {
 		return ctrl.Result{RequeueAfter: strayInterval}, nil
 	}
-	return ctrl.Result{}, r.freeOwnNode(ctx, s, node)
+	return r.freeOwnNode(ctx, s, node)
 }
 
 // freeOwnNode is freeNode, and reports that the host was not clean.
-func (r *Reconciler) freeOwnNode(ctx context.Context, s *scope, node *corev1.Node) error {
-	if err := freeNode(ctx, s.child, node); err != nil || drain.IsSilent(node) || node.DeletionTimestamp != nil {
-		return err
+func (r *Reconciler) freeOwnNode(ctx context.Context, s *scope, node *corev1.Node) (ctrl.Result, error) {
+	if err := r.freeNode(ctx, s.child, node, &s.known.stray); err != nil || drain.IsSilent(node) || node.DeletionTimestamp != nil {
+		return ctrl.Result{}, err
+	}
+	if s.known.stray.unmounts {
+		return ctrl.Result{RequeueAfter: time.Second}, nil
 	}
 	hostprobe.SetNotClean(s.sm, v1alpha1.ReasonKubeletRuns, "The host had a Node without a Machine, which was deleted", r.Now())
-	return r.updateCondition(ctx, s)
+	return ctrl.Result{}, r.updateCondition(ctx, s)
 }
 
-// freeNode deletes a Node without a Machine, and its pods. The host then cleans itself.
-func freeNode(ctx context.Context, child *childcluster.Connection, node *corev1.Node) error {
-	ctrl.LoggerFrom(ctx).Info("Deleting a Node without a Machine", "node", node.Name, "uid", node.UID)
+// freeing is the progress of freeNode.
+type freeing struct {
+	uid   types.UID
+	began time.Time
+	// unmounts reports whether the Node was kept for its volumes, so that another call has to follow.
+	unmounts bool
+}
+
+// freeNode deletes a Node without a Machine, and its pods. The host then cleans itself. As in
+// awaitVolumes, the Node is only cordoned while its kubelet unmounts volumes.
+func (r *Reconciler) freeNode(ctx context.Context, child *childcluster.Connection, node *corev1.Node, f *freeing) error {
+	if f.uid != node.UID {
+		ctrl.LoggerFrom(ctx).Info("Deleting a Node without a Machine", "node", node.Name, "uid", node.UID)
+		*f = freeing{uid: node.UID, began: r.Now()}
+	}
+	f.unmounts = drain.UsesVolumes(node) && !drain.IsSilent(node) && r.Now().Sub(f.began) < volumeTimeout
 	pods, err := childcluster.PodsOnNode(ctx, child, node.Name)
 	if err != nil {
 		return err
 	}
 	return parallel(
 		func() error { return drain.DeletePods(ctx, child, pods, drain.ShortGrace, drain.NotLent) },
-		func() error { return deleteNode(ctx, child, node.Name, node.UID) },
+		func() error {
+			if f.unmounts {
+				return r.cordon(ctx, &scope{child: child, steps: &v1alpha1.Removal{NodeName: node.Name, NodeUID: node.UID}})
+			}
+			return deleteNode(ctx, child, node.Name, node.UID)
+		},
 	)
 }
 

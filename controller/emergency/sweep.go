@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,7 +55,12 @@ type sightings struct {
 
 // unclaimedNode has the times at which a Node was first seen without a Machine, and at which it got
 // UnclaimedAnnotation.
-type unclaimedNode struct{ since, announced time.Time }
+type unclaimedNode struct {
+	since, announced time.Time
+	freeing
+}
+
+func (u *unclaimedNode) isUnmounting() bool { return u != nil && u.unmounts }
 
 // NodesController describes the controller for Nodes that no ScheduledMachine handles. Its requests
 // name child clusters.
@@ -124,7 +131,7 @@ func (w *sweeper) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result,
 	switch {
 	case err != nil:
 		return ctrl.Result{}, err
-	case len(seen.requested) > seen.waiting:
+	case len(seen.requested) > seen.waiting || slices.ContainsFunc(slices.Collect(maps.Values(seen.unclaimed)), (*unclaimedNode).isUnmounting):
 		return ctrl.Result{RequeueAfter: time.Second}, nil
 	case len(seen.requested)+len(seen.unclaimed) > 0:
 		return ctrl.Result{RequeueAfter: strayInterval}, nil
@@ -168,8 +175,8 @@ func (w *sweeper) freeUnclaimed(ctx context.Context, key childcluster.ClusterKey
 		known := cmp.Or(before[node.UID], &unclaimedNode{since: w.Now()})
 		seen.unclaimed[node.UID] = known
 		frees = append(frees, func() error {
-			if requests(node, sm) && !w.Suspended {
-				return freeNode(ctx, child, node)
+			if known.unmounts || requests(node, sm) && !w.Suspended {
+				return w.freeNode(ctx, child, node, &known.freeing)
 			}
 			return w.freeUnlessClaimed(ctx, key, child, node, known)
 		})
@@ -192,7 +199,7 @@ func (w *sweeper) freeUnlessClaimed(ctx context.Context, key childcluster.Cluste
 		return err
 	}
 	if announced {
-		return freeNode(ctx, child, node)
+		return w.freeNode(ctx, child, node, &known.freeing)
 	}
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:"true"}}}`, node.UID, v1alpha1.UnclaimedAnnotation)
 	err := child.Do(ctx, func(ctx context.Context) error {

@@ -34,7 +34,7 @@ func (w *sweeper) reportWaiting(ctx context.Context, key childcluster.ClusterKey
 	seen.requested, seen.waiting = map[types.UID]time.Time{}, 0
 	for i := range nodes {
 		node := &nodes[i]
-		if !requests(node, nil) {
+		if !requests(node, nil) || seen.unclaimed[node.UID].isUnmounting() {
 			continue
 		}
 		sm := w.ownerOf(ctx, key, node)

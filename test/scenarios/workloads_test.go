@@ -206,3 +206,36 @@ func TestScheduleEnd_CordonsBeforeGracePeriod(t *testing.T) {
 		})
 	}
 }
+
+func TestVolume_IsUnmountedDespiteRestartOfController(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		d.runJobPod("writer", claimedDisk)
+		d.Start(sim.Program)
+		d.w.Pass(500 * time.Millisecond)
+		d.w.StartController(sim.Flags{})
+		d.w.Await("the Machine is deleted", 15*time.Second, func() bool { return d.Machine().GetDeletionTimestamp() != nil })
+		require.False(t, drain.UsesVolumes(d.Node()))
+	})
+}
+
+func TestVolume_IsUnmountedBeforeNodeWithoutMachineIsDeleted(t *testing.T) {
+	for _, requested := range []bool{true, false} {
+		withDesk(t, func(t *testing.T, d desk) {
+			d.w.Allow(sim.RuleRecord, sim.RuleOneEvent) // the backup lacks the ScheduledMachine
+			d.w.Lent("known")
+			restore := d.w.BackUpManagement()
+			d.w.Lent(d.Name)
+			d.runJobPod("writer", claimedDisk)
+			restore()
+			d.w.Pass(15 * time.Second)
+			if requested {
+				d.request()
+				d.w.Await("the pods have ended", 4*time.Second, func() bool { return d.Containers() == 0 })
+			}
+			d.w.Await("the volume is free", 6*time.Minute, func() bool { return !drain.UsesVolumes(d.Node()) })
+			require.NotNil(t, d.Node())
+			require.True(t, d.Node().Spec.Unschedulable)
+			d.w.Await("the Node is gone", 2*time.Second, d.nodeGone)
+		})
+	}
+}
