@@ -12,10 +12,11 @@ status=0
 # The upgrade and compatibility tests build released commits.
 [ "$(git rev-parse --is-shallow-repository)" != true ] || git fetch --quiet --unshallow
 
+export GOGC=400 # compiler, linker and API servers need less time
 mapfile -t packages < <(go list ./...)
 # The slowest packages come first. Most tests wait, so more run than there are processors.
 go tool -modfile=tools/dev/go.mod gotestsum --format=pkgname --format-hide-empty-pkg --jsonfile="$work/events" \
-  -- -count=1 -vet=off -timeout=60m -p="$(($(nproc) + 1))" -parallel="$((2 * $(nproc)))" ./test/e2e ./test/integration "${packages[@]}" ||
+  -- -count=1 -vet=off -timeout=60m -p="$(($(nproc) + 2))" -parallel="$((3 * $(nproc)))" ./test/e2e ./test/integration "${packages[@]}" ||
   status=1
 
 count() { grep -cE "^\{[^{]*\"Action\":\"$1\",\"Package\":\"[^\"]*\",\"Test\":" "$work/events"; }

@@ -22,6 +22,7 @@ import (
 func TestClusterAPI_V1Beta1Only(t *testing.T) {
 	assets := controlplane.Require(t)
 	t.Parallel()
+	const cluster = "v1beta1" // with the name of the other tests, this controller would free their Nodes
 	old := envtest.CRDInstallOptions{Paths: []string{assets + "/capi-crds/cluster.x-k8s.io_machines.yaml", assets + "/capi-crds/cluster.x-k8s.io_clusters.yaml"}}
 	require.NoError(t, envtest.ReadCRDFiles(&old))
 	for _, crd := range old.CRDs {
@@ -35,13 +36,14 @@ func TestClusterAPI_V1Beta1Only(t *testing.T) {
 	l := &testenv.Environment{Management: shared.Child, Child: shared.Child, Admin: shared.ChildAdmin, ChildAdmin: shared.ChildAdmin}
 	require.NoError(t, l.Admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: testenv.Namespace}}))
 	require.NoError(t, l.Admin.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: testenv.Namespace, Name: testenv.Cluster + "-kubeconfig"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: testenv.Namespace, Name: cluster + "-kubeconfig"},
 		Type:       childcluster.SecretType, Data: map[string][]byte{childcluster.SecretKey: l.Child.Kubeconfig},
 	}))
-	require.NoError(t, l.Admin.Create(t.Context(), object(t, "cluster.x-k8s.io/v1beta1", "Cluster", testenv.Cluster, "")))
+	require.NoError(t, l.Admin.Create(t.Context(), object(t, "cluster.x-k8s.io/v1beta1", "Cluster", cluster, "")))
 	startController(t, l.Management.Kubeconfig)
 
 	sm := testenv.ScheduledMachine("old-1", "127.0.0.59", "java")
+	sm.Spec.ClusterName = cluster
 	create(t, l, sm)
 	require.Eventually(t, func() bool { return machineOf(t, l, sm.Name) != nil }, waitTimeout, poll, "no Machine")
 	made := machineOf(t, l, sm.Name)

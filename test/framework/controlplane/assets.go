@@ -37,7 +37,8 @@ func Root() string {
 // is "test".
 func Build(ctx context.Context, path, source string) error {
 	const flags = "-ldflags=-s -w -X 5spot.finos.org/node-reclaim/internal/version.version=test"
-	build := exec.CommandContext(ctx, "go", "build", "-trimpath", flags, "-o", path, source)
+	// Unlike go build, go run keeps the linked program in the build cache.
+	build := exec.CommandContext(ctx, "go", "run", "-trimpath", flags, "-exec=cp", source, path)
 	build.Dir, build.Env = Root(), append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("building %s: %w: %s", source, err, out)

@@ -48,6 +48,18 @@ func TestAgent(t *testing.T) {
 	require.NoError(t, err)
 	t.Run("installer", func(t *testing.T) { t.Parallel(); testInstaller(t, cp, binary) })
 	t.Run("unit", func(t *testing.T) { t.Parallel(); testUnit(t, cp, binary) })
+	t.Run("Case 37: a request is stored after a restart of the API server", func(t *testing.T) { // before the parallel tests
+		l := &lent{t: t, cp: cp, binary: binary}
+		l.join("ws-37", owner(37))
+		l.await("armed")
+		require.NoError(t, cp.StopAPIServer())
+		sleeper(t, owner(37))
+		l.awaitLog("state=requesting")
+		seen := time.Now()
+		require.NoError(t, cp.StartAPIServer())
+		request, _ := reclaim.RequestFrom(l.await("requested").Annotations, time.Now())
+		require.False(t, request.At.After(seen), "the request has the time of the first match")
+	})
 	for i, part := range []struct {
 		name  string
 		flags []string
