@@ -23,7 +23,7 @@ func nodeAnnotations() map[string]int {
 		reclaim.AnnotationAgentState:  4096 + 1,
 		reclaim.LabelProjectedBy:      64,
 		v1alpha1.LentToAnnotation:     128,
-		v1alpha1.UnclaimedAnnotation:  len("true"),
+		v1alpha1.UnclaimedAnnotation:  len(UnclaimedCordoned),
 	}
 }
 
@@ -31,6 +31,9 @@ func nodeAnnotations() map[string]int {
 func nodeLabels() map[string]int {
 	return map[string]int{reclaim.LabelAgent: 64, MachineNameLabel: 254}
 }
+
+// UnclaimedCordoned is the value of UnclaimedAnnotation on a Node that was cordoned for its deletion.
+const UnclaimedCordoned = "cordoned"
 
 // MachineNameLabel is k0smotron's label on the Nodes of its workers.
 const MachineNameLabel = "k0smotron.io/machine-name"

@@ -23,6 +23,8 @@ const (
 	// volumeTimeout is how long the deletes wait for volumes in use. The kubelet needs three seconds
 	// to kill a pod, and reports its volumes every ten.
 	volumeTimeout = 15 * time.Second
+	// connectTimeout is how long the deletes wait for a child cluster after a restart.
+	connectTimeout = 2 * time.Second
 	// pollInterval is the interval at which the remaining pods and volumes are checked.
 	pollInterval = 250 * time.Millisecond
 	// machinePollInterval is the interval at which the Machine is checked, in case its watch event is
@@ -84,15 +86,31 @@ func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *corev1.Node)
 	return r.Hosts.Check(ctx, s.sm, machine, node, r.Now())
 }
 
+// awaitConnection waits for the first attempt to connect after a restart. Without the child cluster,
+// no pod gets its condition and no volume is unmounted.
+func (r *Reconciler) awaitConnection(_ context.Context, s *scope) (time.Duration, error) {
+	if s.steps.NodeName == "" || !errors.Is(s.childErr, childcluster.ErrConnecting) {
+		return 0, nil
+	}
+	if s.known.connectingAt.IsZero() {
+		s.known.connectingAt = *r.now()
+	}
+	if r.within(s.known.connectingAt, connectTimeout) {
+		return pollInterval, nil
+	}
+	return 0, nil
+}
+
 // awaitVolumes waits until the kubelet has unmounted the volumes of the deleted pods. Without Node
 // and kubelet, the attach/detach controller would block them for six minutes. A lost connection
-// does not end the wait, nor does a restart until its first attempt to connect has a result.
+// ends the wait only if the pods are not deleted, because then only the host can end them.
 func (r *Reconciler) awaitVolumes(ctx context.Context, s *scope) (time.Duration, error) {
 	if s.child != nil {
 		s.known.usesVolumes = drain.UsesVolumes(s.node(ctx))
+	} else if s.steps.PodsDeletedAt == nil {
+		return 0, nil
 	}
-	restarted := s.steps.NodeUID != "" && errors.Is(s.childErr, childcluster.ErrConnecting)
-	if (s.known.usesVolumes || restarted) && (r.within(s.steps.ObservedAt, volumeTimeout) || r.within(s.known.hostBackAt, volumeTimeout)) {
+	if s.known.usesVolumes && (r.within(s.steps.ObservedAt, volumeTimeout) || r.within(s.known.hostBackAt, volumeTimeout)) {
 		return pollInterval, nil
 	}
 	return 0, nil

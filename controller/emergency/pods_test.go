@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 func TestReclaim_PostponesPodDeletesOnlyIfTheHostKillsThePods(t *testing.T) {
@@ -45,4 +47,12 @@ func TestReclaim_PostponesPodDeletesOnlyIfTheHostKillsThePods(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestKillSwitch_WaitsTwoSecondsForFirstConnection(t *testing.T) {
+	f := newFixture(t, func(f *fixture) { f.sm.Spec.KillSwitch = true })
+	f.children = childcluster.NewFake()
+	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
+	record := f.stored().Status.Termination
+	require.Equal(t, 2*time.Second, record.MachineDeletedAt.Sub(record.ObservedAt.Time))
 }

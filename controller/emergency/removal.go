@@ -47,7 +47,7 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 }
 
 // removeUrgently is the part of a removal that the owner waits for. Cordon and pods depend on
-// no other step. Node and Machine wait for the record and, in special cases, for three steps that
+// no other step. Node and Machine wait for the record and, in special cases, for four steps that
 // make no request otherwise.
 func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duration, error) {
 	if !s.recorded {
@@ -59,7 +59,7 @@ func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duratio
 		return 0, errors.Join(err, s.cleared())
 	}
 	if s.steps.NodeDeletedAt == nil && s.steps.MachineDeletedAt == nil {
-		if wait, err := await(ctx, s, r.awaitHost, r.awaitVolumes, r.awaitKubelet); wait > 0 || err != nil {
+		if wait, err := await(ctx, s, r.awaitHost, r.awaitConnection, r.awaitVolumes, r.awaitKubelet); wait > 0 || err != nil {
 			return wait, errors.Join(err, s.cleared())
 		}
 	}

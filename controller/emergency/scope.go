@@ -112,6 +112,8 @@ type remembered struct {
 	// hostUpAt is when the host was last found to be up; hostBackAt is the first such time after the
 	// removal has waited for it.
 	hostUpAt, hostBackAt metav1.MicroTime
+	// connectingAt is when the removal began to wait for the first connection.
+	connectingAt metav1.MicroTime
 	// usesVolumes reports whether the Node had volumes in use when its cluster was last connected.
 	usesVolumes bool
 	// stray is the deletion of a Node that has come back without a Machine.

@@ -89,11 +89,23 @@ func (r *Reconciler) freeNode(ctx context.Context, child *childcluster.Connectio
 		func() error { return drain.DeletePods(ctx, child, pods, drain.ShortGrace, drain.NotLent) },
 		func() error {
 			if f.unmounts {
-				return r.cordon(ctx, &scope{child: child, steps: &v1alpha1.Removal{NodeName: node.Name, NodeUID: node.UID}})
+				return cordonUnclaimed(ctx, child, node)
 			}
 			return deleteNode(ctx, child, node.Name, node.UID)
 		},
 	)
+}
+
+// cordonUnclaimed cordons a Node so that package scheduledmachine uncordons it if it gets a Machine.
+func cordonUnclaimed(ctx context.Context, child *childcluster.Connection, node *corev1.Node) error {
+	if node.Spec.Unschedulable {
+		return nil
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}},"spec":{"unschedulable":true}}`,
+		node.UID, v1alpha1.UnclaimedAnnotation, childcluster.UnclaimedCordoned)
+	return ignoreGone(child.Urgent(ctx, func(ctx context.Context) error {
+		return child.Client.Patch(ctx, node.DeepCopy(), client.RawPatch(types.MergePatchType, patch))
+	}))
 }
 
 // returnedNode returns the Node with the ScheduledMachine's name, or with the name and machine ID

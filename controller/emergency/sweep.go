@@ -201,7 +201,11 @@ func (w *sweeper) freeUnlessClaimed(ctx context.Context, key childcluster.Cluste
 	if announced {
 		return w.freeNode(ctx, child, node, &known.freeing)
 	}
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:"true"}}}`, node.UID, v1alpha1.UnclaimedAnnotation)
+	value := "true"
+	if node.Annotations[v1alpha1.UnclaimedAnnotation] == childcluster.UnclaimedCordoned {
+		value = childcluster.UnclaimedCordoned // by a previous leader
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, node.UID, v1alpha1.UnclaimedAnnotation, value)
 	err := child.Do(ctx, func(ctx context.Context) error {
 		return child.Client.Patch(ctx, node.DeepCopy(), client.RawPatch(types.MergePatchType, patch))
 	})

@@ -61,7 +61,8 @@ func (s *scope) unlessHostNotClean(ready verdict) verdict {
 }
 
 // markNode sets LentToAnnotation, by which the Node is recognized if its ScheduledMachine is missing
-// from a restored backup, and removes UnclaimedAnnotation. An error blocks nothing else.
+// from a restored backup, and removes UnclaimedAnnotation with its cordon. An error blocks nothing
+// else.
 func (r *Reconciler) markNode(ctx context.Context, s *scope) error {
 	cluster := s.sm.Namespace + "/" + s.sm.Spec.ClusterName
 	if s.node == nil {
@@ -71,7 +72,14 @@ func (r *Reconciler) markNode(ctx context.Context, s *scope) error {
 	if !unmarked && s.node.Annotations[v1alpha1.UnclaimedAnnotation] == "" {
 		return nil
 	}
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q,%q:null}}}`, s.node.UID, v1alpha1.LentToAnnotation, cluster, v1alpha1.UnclaimedAnnotation)
+	uncordon := ""
+	if s.node.Annotations[v1alpha1.UnclaimedAnnotation] == childcluster.UnclaimedCordoned {
+		if !s.wanted() {
+			return nil
+		}
+		uncordon = `,"spec":{"unschedulable":null}`
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q,%q:null}}%s}`, s.node.UID, v1alpha1.LentToAnnotation, cluster, v1alpha1.UnclaimedAnnotation, uncordon)
 	err := s.child.Do(ctx, func(ctx context.Context) error {
 		return s.child.Client.Patch(ctx, s.node.DeepCopy(), client.RawPatch(types.MergePatchType, patch))
 	})

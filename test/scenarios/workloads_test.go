@@ -239,3 +239,39 @@ func TestVolume_IsUnmountedBeforeNodeWithoutMachineIsDeleted(t *testing.T) {
 		})
 	}
 }
+
+func TestKillSwitch_DuringFailoverMarksJobAndFreesVolume(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		pod := d.runJobPod("writer", claimedDisk)
+		d.w.KillLeader()
+		d.spec(specKill)
+		d.await("the Machine is deleted", d.machineDeleted)
+		require.False(t, drain.UsesVolumes(d.Node()))
+		require.Equal(t, drain.KillSwitch, disruptionOf(pod()))
+	})
+}
+
+func TestVolume_OfPodThatCannotBeDeletedDoesNotDelayOwner(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d desk) {
+		d.runJobPod("writer", claimedDisk)
+		d.forbid("delete Pod")
+		d.Start(sim.Program)
+		d.AwaitPhase(v1alpha1.PhaseEmergencyRemove, time.Second)
+		d.w.ChildDown()
+		d.w.Await("the Machine is deleted when the outage is noticed", 14*time.Second, d.machineDeleted)
+	})
+}
+
+func TestNodeWithoutMachine_IsUncordonedIfItGetsOne(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d desk) {
+		d.runJobPod("writer", claimedDisk)
+		d.w.ChildDown()
+		d.w.Pass(12 * time.Second)
+		d.spec(specKill)
+		d.await("the Machine is gone", func() bool { return d.Machine() == nil })
+		d.w.ChildUp()
+		d.await("the Node is cordoned", func() bool { return d.Node().Spec.Unschedulable })
+		d.spec(`"killSwitch":false`)
+		d.AwaitLent(5 * time.Minute)
+	})
+}
