@@ -47,7 +47,7 @@ func (r *Reconciler) deleteStrayNode(ctx context.Context, s *scope) (ctrl.Result
 	}
 	if stray, err := r.isStray(ctx, s, node); err != nil {
 		return ctrl.Result{}, err
-	} else if !stray {
+	} else if !stray || mayStillWrite(node) {
 		return ctrl.Result{RequeueAfter: strayInterval}, nil
 	}
 	return r.freeOwnNode(ctx, s, node)
@@ -157,6 +157,12 @@ func (r *Reconciler) isStray(ctx context.Context, s *scope, node *corev1.Node) (
 		return false, err // the informer cache lags behind an ordinary removal
 	}
 	return r.isAbandoned(ctx, childcluster.Key(s.sm), node)
+}
+
+// mayStillWrite reports whether a silent host has volumes. Without its Node, they would be attached
+// to a second host.
+func mayStillWrite(node *corev1.Node) bool {
+	return drain.IsSilent(node) && drain.UsesVolumes(node) && !drain.IsOutOfService(node)
 }
 
 // isAbandoned reports whether no Machine claims the Node, and the Cluster exists and is not paused.

@@ -192,7 +192,7 @@ func (w *sweeper) freeUnlessClaimed(ctx context.Context, key childcluster.Cluste
 	if announced {
 		due = known.announced.Add(restoreDelay - strayInterval)
 	}
-	if w.Now().Before(due) || announced && node.Annotations[v1alpha1.UnclaimedAnnotation] == "" {
+	if w.Now().Before(due) || mayStillWrite(node) || announced && node.Annotations[v1alpha1.UnclaimedAnnotation] == "" {
 		return nil
 	}
 	if abandoned, err := w.isAbandoned(ctx, key, node); !abandoned {

@@ -275,3 +275,17 @@ func TestNodeWithoutMachine_IsUncordonedIfItGetsOne(t *testing.T) {
 		d.AwaitLent(5 * time.Minute)
 	})
 }
+
+func TestVolume_StaysWithSilentNodeWithoutMachine(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d desk) {
+		d.w.Lent("known")
+		restore := d.w.BackUpManagement()
+		d.w.Lent(d.Name)
+		d.runJobPod("writer", claimedDisk)
+		d.Break(sim.NoNetwork)
+		restore()
+		d.w.Always("the writer keeps its volume", time.Hour, func() bool { return drain.UsesVolumes(d.Node()) })
+		d.Repair(sim.NoNetwork)
+		d.w.Await("the host is clean", 7*time.Minute, d.Clean)
+	})
+}
