@@ -14,4 +14,5 @@ if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then
   exit 1
 fi
 echo "installing ${missing[*]}"
+exec 9<"$(dirname "$0")" && flock 9 # apt-get does not wait for another one
 apt-get install --yes --quiet "${missing[@]}" || { apt-get update && apt-get install --yes --quiet "${missing[@]}"; }

@@ -8,6 +8,7 @@ if command -v prometheus >/dev/null && program=$(command -v promtool); then
   exit
 fi
 dir=${XDG_CACHE_HOME:-$HOME/.cache}/5spot/prometheus
+exec 9<"$(dirname "$0")" && flock 9 # as in need.sh
 if [ ! -x "$dir/usr/bin/promtool" ]; then
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT

@@ -29,6 +29,11 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      matrix:
+        kubernetes: ["1.34", "1.37"]
+    env:
+      KUBERNETES_VERSION: ${{ matrix.kubernetes }}
     permissions:
       contents: read
     steps:

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
@@ -50,11 +51,15 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 		page, err := os.ReadFile("../../docs/workloads.md")
 		require.NoError(t, err)
 		createInChild(t, l, strings.TrimPrefix(strings.Split(string(page), "```")[1], "yaml"))
-		for i := range 10 {
-			node := fmt.Sprint("ws-job-", i)
-			active(t, l, testenv.ScheduledMachine(node, fmt.Sprint("10.0.27.", i), "java"))
-			require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "render-", node), mergePatch(killedLongAgo)))
-			require.NoError(t, annotate(t, l, node, node, request...))
+		var machines [10]*v1alpha1.ScheduledMachine
+		for i := range machines {
+			machines[i] = testenv.ScheduledMachine(fmt.Sprint("ws-job-", i), fmt.Sprint("127.0.27.", i), "java")
+			create(t, l, machines[i])
+		}
+		for _, sm := range machines {
+			awaitPhase(t, l, sm, v1alpha1.PhaseActive)
+			require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "render-", sm.Name), mergePatch(killedLongAgo)))
+			require.NoError(t, annotate(t, l, sm.Name, sm.Name, request...))
 		}
 
 		replacement := bindNextPod(t, l, "render-", "server")

@@ -30,10 +30,10 @@ rules:
 - level: None
 `
 
-// startTimeout is long because two control planes may start at once on two cores. stopTimeout
+// startTimeout is long because ten control planes may start at once on two cores. stopTimeout
 // includes the time in which etcd writes its data.
 const (
-	startTimeout = 90 * time.Second
+	startTimeout = 5 * time.Minute
 	stopTimeout  = time.Minute
 )
 

@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	// readyTimeout is long because two control planes may start at once on two cores.
-	readyTimeout = 90 * time.Second
+	// readyTimeout is long because ten control planes may start at once on two cores.
+	readyTimeout = 5 * time.Minute
 	stopTimeout  = time.Minute
 )
 

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -95,8 +94,6 @@ func (v *VM) Start() {
 		"-drive", "file="+v.dir.Join("disk")+",if=none,id=disk,format=raw,cache=unsafe", "-device", "nvme,drive=disk,serial=1",
 		"-nic", fmt.Sprintf("user,model=virtio,ipv6=off,hostfwd=tcp:127.0.0.1:%d-:22", v.options.SSHPort)))
 	require.NoError(v.t, err)
-	// The emulation cannot use further processors, so it would end long after the tests beside it.
-	_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", v.qemu.PID()), []byte("-7"), 0) // optional in the kernel
 	err = process.Await(context.Background(), timeout, time.Second, "the boot of the workstation", func(ctx context.Context) (bool, error) {
 		if !v.qemu.Running() {
 			return false, errors.New("QEMU has ended")
