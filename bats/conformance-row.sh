@@ -8,7 +8,7 @@ set -euo pipefail
 export LC_ALL=C
 source "${BASH_SOURCE[0]%/*}/processes.bash"
 
-readonly PF_KTHREAD=0x200000
+readonly PF_KTHREAD=0x200000 PF_EXITING=0x4
 
 idler=$1 tool=$2 directory=$3
 IFS=$'\t' read -r _ _ kind comm argv cgroup pid1_cgroup commands substrings verdict rule exe <<<"$4"
@@ -95,6 +95,12 @@ make_headless() {
   make_process
   restat "$pid" 3 Z
   restat "$pid" 20 2 # the idler may not have started its other threads yet
+}
+
+make_exiting() {
+  make_process
+  restat "$pid" 9 "$PF_EXITING"
+  mount --no-mtab --types tmpfs none "/proc/$pid/task"
 }
 
 ask_tool() {

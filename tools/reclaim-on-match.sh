@@ -11,7 +11,7 @@ readonly PREFIX=5spot.finos.org/reclaim
 readonly NOTHING_MATCHED=1 BAD_USAGE=2 BAD_CONFIG=3 ALREADY_REQUESTED=4 CANNOT_WRITE=5 CANNOT_WATCH=6
 readonly MIN_INTERVAL_MS=10 MAX_INTERVAL_MS=60000 MAX_ENTRIES=200 MAX_FILE_BYTES=524288 MAX_WARNINGS=20
 readonly COMM_BYTES=15 # length to which the kernel cuts a command name (TASK_COMM_LEN without the NUL)
-readonly PF_KTHREAD=0x200000
+readonly PF_KTHREAD=0x200000 PF_EXITING=0x4
 readonly PGREP_BYTES=131072 # length of the arguments that pgrep reads
 readonly STALL_SECONDS=2    # time without output after which a scan is abandoned
 readonly RETRY_SECONDS=60   # time after which pgrep and blocked processes are tried again
@@ -344,6 +344,17 @@ belongs_to_node() {
   return 1
 }
 
+# is_owners reports whether a process has a thread that does not exit and does not belong to the
+# node. On cgroup v1 the kernel shows the cgroup "/" for a thread that exits.
+is_owners() {
+  local thread state parent flags threads started
+  for thread in "$1" "/proc/$1/task/"*; do
+    ! belongs_to_node "${thread##*/}" || return 1
+    read_stat "${thread##*/}" && ((! (flags & PF_EXITING))) && return
+  done
+  return 1
+}
+
 # A kubelet's cgroup root consists of slices and plain directories. Below a session, a unit or a
 # container, the same names are those of the owner's kind cluster.
 readonly GROUP='(/[^/]+\.slice|/[^/.:]+)'
@@ -373,7 +384,7 @@ matches() {
   lives "$pid" || return 1
   born=$started
   read_comm "$pid"
-  "first_$list" "$pid" && ! belongs_to_node "$pid" && ! family "$pid" && ! by_kernel "$pid" || return 1
+  "first_$list" "$pid" && is_owners "$pid" && ! family "$pid" && ! by_kernel "$pid" || return 1
   read_stat "$pid" && [[ $started == "$born" ]]
 }
 

@@ -88,7 +88,7 @@ func (r conformanceRow) process(t *testing.T) Process {
 		Exe:          r.text(t, "exe"),
 		Cgroup:       strings.Split(r.text(t, "cgroup"), "\n"),
 		Vantage:      NewVantage(strings.Split(r.text(t, "pid1_cgroup"), "\n")),
-		Ended:        kind == "zombie",
+		Ended:        kind == "zombie" || kind == "exiting",
 		KernelThread: kind == "kernel-thread",
 		KernelHelper: kind == "kernel-helper",
 	}

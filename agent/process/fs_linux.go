@@ -67,14 +67,37 @@ func (fs *FS) describe(pid int) (match.Process, error) {
 	if err != nil {
 		return match.Process{}, err
 	}
-	cgroup, err := fs.read(pid, "cgroup", nil)
+	cgroup, exits, err := fs.cgroup(pid)
 	if err != nil {
 		return match.Process{}, err
 	}
 	return match.Process{
 		PID: pid, StartTime: s.startTime, Comm: string(comm(name)), Exe: fs.executable(pid), Cgroup: lines(cgroup), Vantage: fs.vantage,
-		Ended: s.ended(), Forked: s.forked, KernelThread: s.kernelThread, KernelHelper: fs.startedByKernel(s), Self: pid == fs.self,
+		Ended: s.ended() || exits, Forked: s.forked, KernelThread: s.kernelThread, KernelHelper: fs.startedByKernel(s), Self: pid == fs.self,
 	}, nil
+}
+
+// cgroup reads the cgroups of a process. On cgroup v1 the kernel shows "/" for a thread that exits,
+// so that a pod's process would count as the owner's. Another thread is then read; exits is true if
+// all of them exit.
+func (fs *FS) cgroup(pid int) (content []byte, exits bool, err error) {
+	content, err = fs.read(pid, "cgroup", nil)
+	if err != nil || bytes.HasPrefix(content, []byte("0::")) || fs.continues(pid) {
+		return content, false, err
+	}
+	threads, _ := fs.list(fmt.Sprintf("%d/task", pid)) // none if the process has ended
+	for _, thread := range threads {
+		if other, err := fs.read(thread, "cgroup", nil); err == nil && fs.continues(thread) {
+			return other, false, nil
+		}
+	}
+	return content, true, nil
+}
+
+// continues reports whether a thread has not begun to exit.
+func (fs *FS) continues(thread int) bool {
+	s, err := fs.stat(thread)
+	return err == nil && !s.exiting
 }
 
 // executable returns the path of a process's program, or an empty string. Reading it needs

@@ -157,3 +157,19 @@ ctypes.CDLL(None).syscall({"x86_64": 60, "aarch64": 93}[platform.machine()], 0)`
 	require.Eventually(t, func() bool { s, err := fs.stat(pid); return err == nil && s.state == 'Z' }, time.Minute, time.Millisecond)
 	require.True(t, matches(t, fs, pid, substrings("com.example.Main")))
 }
+
+// On cgroup v1 the kernel shows the root cgroup for a thread that exits.
+func TestExitingThread_IsJudgedByTheOtherThreads(t *testing.T) {
+	exiting := proctest.Process{Comm: "java", Cgroup: "4:memory:/\n0::/", Flags: exitingFlag}
+	for name, thread := range map[string]proctest.Process{
+		"all exit": exiting, "pod": {Cgroup: "4:memory:/kubepods/pod1/app\n0::/"}, "owner": {Cgroup: "4:memory:/user.slice\n0::/"},
+	} {
+		tree := proctest.NewTree(t)
+		tree.Add(7, exiting)
+		tree.Add(8, thread)
+		require.NoError(t, os.MkdirAll(filepath.Join(tree.Root, "7/task/8"), 0o750))
+		p, err := open(t, tree.Root).describe(7)
+		require.NoError(t, err)
+		require.Equal(t, name == "owner", commands("java").Judge(p).Fires(), name)
+	}
+}

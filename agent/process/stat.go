@@ -13,7 +13,9 @@ type stat struct {
 	parent       int
 	kernelThread bool
 	// forked is true until the process calls exec.
-	forked    bool
+	forked bool
+	// exiting is true once the thread has begun to exit.
+	exiting   bool
 	threads   int
 	startTime uint64
 }
@@ -21,10 +23,11 @@ type stat struct {
 // ended reports whether all threads have ended.
 func (s stat) ended() bool { return s.state == 'X' || s.state == 'Z' && s.threads <= 1 }
 
-// PF_KTHREAD and PF_FORKNOEXEC of linux/sched.h.
+// PF_KTHREAD, PF_FORKNOEXEC and PF_EXITING of linux/sched.h.
 const (
 	kernelThreadFlag = 0x00200000
 	forkedFlag       = 0x00000040
+	exitingFlag      = 0x00000004
 )
 
 // Positions of fields after the command name. The name may contain anything, including spaces and
@@ -52,6 +55,7 @@ func parseStat(line []byte) (stat, error) {
 	}
 	return stat{
 		state: fields[stateField][0], parent: int(numbers[parentField]), kernelThread: numbers[flagsField]&kernelThreadFlag != 0,
-		forked: numbers[flagsField]&forkedFlag != 0, threads: int(numbers[threadsField]), startTime: numbers[startTimeField],
+		forked: numbers[flagsField]&forkedFlag != 0, exiting: numbers[flagsField]&exitingFlag != 0,
+		threads: int(numbers[threadsField]), startTime: numbers[startTimeField],
 	}, nil
 }

@@ -20,7 +20,7 @@ func TestJoinScript_MatchesConformanceTable(t *testing.T) {
 	require.NoError(t, err)
 	onEachShell(t, func(t *testing.T, path string) {
 		for _, row := range rows {
-			if row["rule"] == "pod" || row["rule"] == "machinery" && !reclaim.IsMachinery(row["comm"]) {
+			if row["rule"] == "pod" || row["kind"] == "exiting" || row["rule"] == "machinery" && !reclaim.IsMachinery(row["comm"]) {
 				continue
 			}
 			if testing.Short() && row["case"] == "-" {
