@@ -83,7 +83,7 @@ controlplane-node: ## Provide kubelet, kube-controller-manager and kube-schedule
 
 .PHONY: test-unit
 test-unit: ## Run the tests that need neither root nor a control plane; Go caches the results of unchanged packages
-	GOGC=400 go test -short -vet=off -p=$$(($$(nproc) + 1)) $$(go list ./... | grep -vE '/test/(integration|e2e)(/|$$)')
+	go test -short $$(go list ./... | grep -vE '/test/(integration|e2e)(/|$$)')
 
 .PHONY: test
 test: controlplane$(node) ## Run every test; the last line is the total
