@@ -77,7 +77,7 @@ func startAndKill(t *testing.T, start func() string) (argument string) {
 	line, err := bufio.NewReader(out).ReadString('\n')
 	require.NoError(t, err)
 	argument = strings.TrimSpace(line)
-	require.True(t, runs(t, argument))
+	require.Eventually(t, func() bool { return runs(t, argument) }, time.Minute, 10*time.Millisecond) // exec sets the arguments last
 	require.NoError(t, starter.Process.Kill())
 	require.Eventually(t, func() bool { return !runs(t, argument) }, time.Minute, 10*time.Millisecond, "the program still runs")
 	require.Error(t, starter.Wait())
