@@ -94,8 +94,13 @@ each_own_pod() {
 }
 
 # kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them several times,
-# because they can fork before they are killed.
+# because they can fork before they are killed. They need the processor to end, and would otherwise
+# wait behind the container runtime. A weight within the slice of 5-Spot does not affect the owner.
 kill_cgroup() {
+  if [ "$cgroup_root" = kubepods.slice ] || [ "$cgroup_root" = 5spot.slice ]; then
+    [ ! -e "$1/cpu.weight" ] || echo 10000 >"$1/cpu.weight"
+    [ ! -e "$1/cpu.shares" ] || echo 262144 >"$1/cpu.shares"
+  fi
   [ ! -e "$1/cgroup.kill" ] || { echo 1 >"$1/cgroup.kill" && return; }
   for _ in 1 2 3 4 5; do
     pids=$(find "$1" -name cgroup.procs -exec cat {} + | grep -vx 0)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -60,7 +61,7 @@ func BenchmarkReclaim(b *testing.B) {
 			gone[i], dead[i] = s.reclaimed()
 		}
 		b.Logf("clean-up commands %q, seconds: Node gone %.2f, last pod process dead %.2f", c.commands, gone, dead)
-		require.LessOrEqual(b, slices.Max(dead[:]), c.budget)
+		assert.LessOrEqual(b, slices.Max(dead[:]), c.budget)
 	}
 }
 
