@@ -104,7 +104,7 @@ bench-controller: controlplane ## Measure the controller and similar programs, i
 	go run ./test/bench/controller
 
 .PHONY: bench-node
-bench-node: controlplane-node ## Measure the owner's build beside busy pods on an emulated workstation; fails when the budget is missed (root, an idle machine)
+bench-node: controlplane-node ## Measure the owner's build beside busy pods, and a reclaim with a real kubelet; fails when a budget is missed (root, an idle machine)
 	go test -run=NONE -bench=. -benchtime=1x -v ./test/e2e
 
 .PHONY: fuzz
