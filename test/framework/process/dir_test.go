@@ -14,6 +14,7 @@ func TestDir_EndsWithItsProcess(t *testing.T) {
 	program := startAndKill(t, func() string {
 		dir, err := NewDir("dir-test-")
 		require.NoError(t, err)
+		t.Cleanup(func() { _ = dir.Remove() }) // keeps the pipe from the garbage collector
 		program := dir.Join("sleep")
 		require.NoError(t, os.Symlink("/bin/sleep", program))
 		require.NoError(t, exec.Command(program, "600").Start())

@@ -67,7 +67,7 @@ func startAndKill(t *testing.T, start func() string) (argument string) {
 	const asStarter = "TEST_RUN_AS_STARTER"
 	if os.Getenv(asStarter) != "" {
 		fmt.Println(start())
-		select {}
+		<-time.After(time.Hour) // without a timer, the runtime would end the process as deadlocked
 	}
 	starter := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	starter.Env = append(os.Environ(), asStarter+"=1")
