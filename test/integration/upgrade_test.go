@@ -114,8 +114,10 @@ func (e *upgrade) run(t *testing.T, program string) {
 		t.Setenv(variable.Name, cmp.Or(variable.Value, deployment.Namespace))
 		defer os.Unsetenv(variable.Name)
 	}
+	// The first release exits if its API server pauses for seconds, and no kubelet restarts it here.
+	elect := fmt.Sprint("--leader-elect=", program == os.Args[0])
 	p, err := shared.StartControllerOf(program, kubeconfigOf(t, shared.Management, testenv.ControllerUser),
-		append(container.Args, "--health-address=0", "--metrics-address=0", "--leader-elect")...)
+		append(container.Args, "--health-address=0", "--metrics-address=0", elect)...)
 	require.NoError(t, err)
 	e.controller = p
 	t.Cleanup(func() { p.End(syscall.SIGTERM) })
