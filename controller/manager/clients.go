@@ -58,10 +58,11 @@ func (c clients) Status() client.SubResourceWriter { return c.consistent.Status(
 
 const (
 	// eventTimeout is how long the watch event of a write may take before the watch counts as stalled.
-	// While a hundred machines are removed at once, events take several hundred milliseconds.
-	eventTimeout = time.Second
+	// While a hundred machines are removed at once, a write and its event can take over a second.
+	// Reads that bypass the cache would then slow down the removals.
+	eventTimeout = 5 * time.Second
 	// stalledInterval is how long reads then bypass the cache, so that not each of them waits.
-	stalledInterval = 10 * time.Second
+	stalledInterval = 30 * time.Second
 )
 
 // latest reads an object that includes this process's writes: from the cache, or from the API server

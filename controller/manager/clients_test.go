@@ -37,10 +37,10 @@ func TestLatest_WaitsOnceForAStalledWatch(t *testing.T) {
 			require.NoError(t, l.Get(t.Context(), client.ObjectKey{}, sm))
 			return sm.Name + " after " + time.Since(start).String()
 		}
-		require.Equal(t, "live after 1s", read())
+		require.Equal(t, "live after 5s", read())
 		require.Equal(t, "live after 0s", read())
-		cache.delay = 300 * time.Millisecond
+		cache.delay = 3 * time.Second // a busy API server
 		<-time.After(stalledInterval)
-		require.Equal(t, "cache after 300ms", read())
+		require.Equal(t, "cache after 3s", read())
 	})
 }
