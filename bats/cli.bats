@@ -2,6 +2,7 @@
 load helpers
 
 setup() {
+  patient
   PIDS=()
   config 'match_commands = ["never-to-be-seen"]'
 }
@@ -96,7 +97,6 @@ only() {
 }
 
 @test "a failure of pgrep is an error" {
-  patient
   stub pgrep '[[ $1 != --version ]] || { echo "pgrep from procps-ng"; exit; }; exit 3'
   scan
   [ "$status" -eq 6 ]
@@ -160,7 +160,6 @@ while_pausing() {
 }
 
 @test "Case 36: TERM while pgrep hangs" {
-  patient
   stub pgrep '[[ $1 != --version ]] || { echo "pgrep from procps-ng"; exit; }; echo $$ >"${0%/*}/pgrep.pid"; exec sleep 600'
   while_hanging() {
     rm -f "$BATS_TEST_TMPDIR/bin/pgrep.pid"

@@ -3,6 +3,7 @@
 load helpers
 
 setup() {
+  patient
   idler
   namespace true || cannot "needs root or unprivileged user namespaces"
 }

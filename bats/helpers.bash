@@ -46,12 +46,11 @@ idler() {
 # own NAME sets OWN to a name that no other visible process has.
 own() { OWN=$1-$$; }
 
-# patient sets TOOL to a copy that waits two minutes for pgrep, for tests whose result would change if
-# the tool gave up on it on a busy machine.
+# patient sets TOOL to a copy that waits two minutes for a scan, so that a busy machine does not change
+# the result. Tests of that timeout use IMPATIENT.
 patient() {
-  sed 's/^readonly STALL_SECONDS=[0-9]*/readonly STALL_SECONDS=120/' "$TOOL" >"$BATS_TEST_TMPDIR/tool"
-  TOOL=$BATS_TEST_TMPDIR/tool
-  chmod +x "$TOOL"
+  IMPATIENT=$TOOL TOOL=$BATS_FILE_TMPDIR/$BATS_TEST_NUMBER/${TOOL##*/}
+  install -D <(sed 's/^readonly STALL_SECONDS=[0-9]*/readonly STALL_SECONDS=120/' "$IMPATIENT") "$TOOL"
 }
 
 # public copies the tool and the configuration to a world-readable directory, and sets PUBLIC.

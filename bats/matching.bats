@@ -3,6 +3,7 @@
 load helpers
 
 setup() {
+  patient
   PIDS=()
   idler
   own idea
@@ -43,7 +44,6 @@ release() { echo >"$FIFO"; }
 
 # watching waits until the tool has scanned all processes at least once without a match.
 watching() {
-  patient
   stub pgrep "exec $(type -P pgrep) \"\$@\""
   background --config "$CONFIG" --dry-run --interval-ms 10
   eventually scanned_twice
@@ -108,7 +108,6 @@ scanned_twice() { (($(calls pgrep | wc -l) > 3)); }
 }
 
 @test "Case 13: a substring behind 140,000 bytes is not found, because pgrep reads 128 KiB" {
-  patient
   substrings "org.$OWN.Main"
   start "tool" "$(printf '%070000d' 0)" "$(printf '%070000d' 0)" "org.$OWN.Main"
   scan
@@ -159,7 +158,7 @@ match_argv_substrings = ['/nothing/']"
     mount --bind "$1/blocking" "/proc/$!/cmdline"
     (until grep -q hangs "$1/err"; do sleep 0.1; done; exec "$1/$3") &
     "$4" --dry-run --config "$1/reclaim.toml" 2>"$1/err"
-    exit "$?"' - "$BATS_TEST_TMPDIR" "$IDLER" "$OWN" "$TOOL"
+    exit "$?"' - "$BATS_TEST_TMPDIR" "$IDLER" "$OWN" "$IMPATIENT"
   [ "$status" -eq 0 ]
   [ "$(grep -c hangs "$BATS_TEST_TMPDIR/err")" -eq 1 ]
 }
@@ -172,12 +171,13 @@ match_argv_substrings = ['/nothing/']"
     "$2" &
     mount --bind "$1/blocking" "/proc/$!/cmdline"
     "$3" --once --dry-run --config "$1/reclaim.toml"
-    exit "$?"' - "$BATS_TEST_TMPDIR" "$IDLER" "$TOOL"
+    exit "$?"' - "$BATS_TEST_TMPDIR" "$IDLER" "$IMPATIENT"
   [ "$status" -eq 6 ]
   [[ $output == *'cannot be read and may match'* ]]
 }
 
 @test "names and arguments match while pgrep is slow" {
+  TOOL=$IMPATIENT
   start "$OWN"
   stub pgrep '[[ $1 != --version ]] || { echo "pgrep from procps-ng"; exit; }; exec sleep 600'
   for list in commands substrings; do

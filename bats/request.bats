@@ -3,6 +3,7 @@
 load helpers
 
 setup() {
+  patient
   PIDS=()
   idler
   own idea

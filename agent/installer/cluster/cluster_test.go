@@ -142,8 +142,9 @@ func TestCluster_OnAnAPIServer(t *testing.T) {
 }
 
 func (f *fixture) warnsOnce(n *corev1.Node) {
-	require.NoError(f.t, f.Warn(f.t.Context(), "Reason", "why"))
-	require.NoError(f.t, f.Warn(f.t.Context(), "Reason", "why"))
+	for range 2 { // the client gives up a connection on which the API server is slow
+		require.EventuallyWithT(f.t, func(c *assert.CollectT) { require.NoError(c, f.Warn(f.t.Context(), "Reason", "why")) }, time.Minute, time.Second)
+	}
 	events := &corev1.EventList{}
 	require.NoError(f.t, f.admin.List(f.t.Context(), events))
 	events.Items = slices.DeleteFunc(events.Items, func(e corev1.Event) bool { return e.InvolvedObject.Kind != "Node" }) // the API server's own
