@@ -16,14 +16,7 @@ func (d *demo) keep(ctx context.Context) error {
 	if err := controlplane.Build(ctx, plugin, "./tools/kubectl-fivespot"); err != nil {
 		return err
 	}
-	management, err := d.env.Management.KubeconfigFile()
-	if err != nil {
-		return err
-	}
-	child, err := d.env.Child.KubeconfigFile()
-	if err != nil {
-		return err
-	}
+	management, child := d.env.Management.KubeconfigFile(), d.env.Child.KubeconfigFile()
 	fmt.Printf(`
 Everything keeps running until Ctrl-C. In another terminal:
 

@@ -86,11 +86,7 @@ func provide(cp *controlplane.ControlPlane, webhook *workstation.Webhook, path s
 }
 
 func provideKubelet(cp *controlplane.ControlPlane, dir *os.Root, name string) error {
-	user, err := cp.Node(name)
-	if err != nil {
-		return err
-	}
-	kubeconfig, err := user.KubeConfig()
+	kubeconfig, err := cp.KubeconfigOf("system:node:"+name, "system:nodes")
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,14 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 )
 
@@ -25,7 +27,7 @@ func bootContainer(t testing.TB, ssh *systemdnode.SSH, binaries string, images .
 		Name:     "workstation",
 		CgroupV1: cgroupV1(),
 		SSH:      ssh,
-		Furnish:  func(root string) error { return furnish(root, images) },
+		Furnish:  func(root string) { furnish(t, root, images...) },
 		// runc needs both system calls, which systemd-nspawn forbids by default.
 		Args: []string{"--capability=all", "--system-call-filter=@keyring bpf", "--bind-ro=" + binaries + ":/opt/kubernetes"},
 	})
@@ -34,24 +36,15 @@ func bootContainer(t testing.TB, ssh *systemdnode.SSH, binaries string, images .
 	return h
 }
 
-func furnish(root string, images []string) error {
-	if err := os.CopyFS(root, os.DirFS("root")); err != nil {
-		return err
+// furnish writes k0s, the owner's program, its image and further images.
+func furnish(t testing.TB, root string, images ...string) {
+	require.NoError(t, os.CopyFS(root, os.DirFS("root")))
+	idler := filepath.Join(t.TempDir(), "idler")
+	require.NoError(t, controlplane.Build(t.Context(), idler, "./bats/idler"))
+	systemdnode.WriteFiles(t, root, map[string]string{"root/java": read(t, idler), "opt/images/idler.tar": idlerArchive(t, read(t, idler))})
+	for _, image := range images {
+		run(t, "cp", image, filepath.Join(root, "opt/images"))
 	}
-	directory := filepath.Join(root, "opt/images")
-	if err := os.MkdirAll(directory, 0o755); err != nil {
-		return err
-	}
-	for i, image := range images {
-		content, err := os.ReadFile(image)
-		if err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(directory, fmt.Sprintf("%d.tar", i)), content, 0o600); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (h *container) Output(command ...string) (string, error) {

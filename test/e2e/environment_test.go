@@ -74,11 +74,9 @@ func (s *environment) installSoftware() {
 // startWithoutSoftware starts the host with these images, and the control planes.
 func startWithoutSoftware(t testing.TB, binaries string, images ...string) *environment {
 	t.Helper()
-	idler := buildIdler(t)
 	s := &environment{TB: t, ssh: systemdnode.NewSSH(t)}
-	s.container = bootContainer(t, s.ssh, binaries, append(images, archive(t, idlerImage, idler, "idler", "java", "stubborn"))...)
+	s.container = bootContainer(t, s.ssh, binaries, images...)
 	s.host = s.container
-	require.NoError(t, os.WriteFile(s.container.Path("/root/java"), idler, 0o700))
 	s.startClusters()
 	return s
 }
@@ -102,11 +100,7 @@ func (s *environment) runSteps(steps []step) {
 func (s *environment) startClusters() {
 	s.Helper()
 	host := stubk0smotron.Host{Kubeconfig: func(nodeName string) ([]byte, error) {
-		kubelet, err := s.env.Child.Node(nodeName)
-		if err != nil {
-			return nil, err
-		}
-		return kubelet.KubeConfig()
+		return s.env.Child.KubeconfigOf("system:node:"+nodeName, "system:nodes")
 	}}
 	l, err := testenv.Start(s.Context(), testenv.Options{
 		Workloads: true, Hosts: &stubk0smotron.Options{Host: func(string) stubk0smotron.Host { return host }},
@@ -130,7 +124,7 @@ func (s *environment) lend(killIfCommands ...string) {
 
 func (s *environment) startController(program string, kubeconfig []byte) {
 	s.Helper()
-	p, err := s.env.StartControllerOf(program, kubeconfig)
+	p, err := s.env.StartControllerOf(program, nil, kubeconfig)
 	require.NoError(s, err)
 	s.Cleanup(func() {
 		p.End(syscall.SIGTERM)

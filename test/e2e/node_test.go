@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,23 +55,11 @@ func (s *environment) followsTheSpec() {
 	s.killIf("java", "idea")
 	inForce := s.await("the agent has another configuration", func() bool { return s.agentState().ConfigHash != before })
 	s.figure("spec change → config in force", changed, inForce)
-	text, err := os.ReadFile(s.container.Path(reclaim.ConfigPath))
-	require.NoError(s, err)
-	require.Contains(s, string(text), "idea")
+	require.Contains(s, s.onHost("cat", reclaim.ConfigPath), "idea")
 }
 
 func (s *environment) ignoresPods() {
-	s.apply(`
-apiVersion: v1
-kind: Pod
-metadata: {name: java, namespace: default}
-spec:
-  hostNetwork: true
-  nodeName: ` + node + `
-  tolerations: [{operator: Exists}]
-  automountServiceAccountToken: false
-  containers: [{name: java, image: "` + idlerImage + `", imagePullPolicy: Never, command: [/java]}]
-`)
+	s.apply(boundPods("java", 1))
 	s.await("java runs in the pod", func() bool { return s.runs("java") })
 	s.onHost("/usr/local/bin/5spot-reclaim-agent", "check") // exit code 0: no running process matches
 	require.False(s, s.requested())

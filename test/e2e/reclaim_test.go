@@ -94,7 +94,7 @@ func (s *environment) remoteMachine() *unstructured.Unstructured {
 // until their last process had ended.
 func (s *environment) reclaimed() (nodeGone, podsDead float64) {
 	s.await("the agent is armed", s.armed)
-	s.apply(stubbornPods())
+	s.apply(boundPods("stubborn", busyPods))
 	s.kubectl("wait", "pods", "--all", "--for=condition=Ready", "--timeout="+waitTimeout.String())
 	require.Equal(s, busyPods, s.count("stubborn"))
 	s.requireIdle()
@@ -134,20 +134,21 @@ func (s *environment) cleanUpWith(commands ...string) {
 	s.patch(map[string]any{"infrastructureSpec": map[string]any{"spec": map[string]any{"customCleanUpCommands": commands}}})
 }
 
-func stubbornPods() string {
+// boundPods returns pods on the Node that run a program of idlerImage.
+func boundPods(program string, count int) string {
 	var manifests strings.Builder
-	for i := range busyPods {
+	for i := range count {
 		fmt.Fprintf(&manifests, `---
 apiVersion: v1
 kind: Pod
-metadata: {name: stubborn-%d, namespace: default}
+metadata: {name: %s-%d, namespace: default}
 spec:
   hostNetwork: true
   nodeName: %s
   tolerations: [{operator: Exists}]
   automountServiceAccountToken: false
-  containers: [{name: app, image: %q, imagePullPolicy: Never, command: [/stubborn]}]
-`, i, node, idlerImage)
+  containers: [{name: app, image: %q, imagePullPolicy: Never, command: [/%[1]s]}]
+`, program, i, node, idlerImage)
 	}
 	return manifests.String()
 }

@@ -62,9 +62,7 @@ func (s *environment) installManagement(release string) {
 	// The release's CRD replaces that of testenv.
 	_, err := s.env.Management.RunKubectl(s.Context(), "apply", "--server-side", "--force-conflicts", "-f", filepath.Join(release, "install-management.yaml"))
 	require.NoError(s, err)
-	user, err := s.env.Management.User(testenv.ControllerUser)
-	require.NoError(s, err)
-	kubeconfig, err := user.KubeConfig()
+	kubeconfig, err := s.env.Management.KubeconfigOf(testenv.ControllerUser)
 	require.NoError(s, err)
 	s.startController(s.only(release, "5spot-controller-*-linux-"+runtime.GOARCH), kubeconfig)
 }

@@ -90,13 +90,7 @@ func (s *environment) tainted(key string) bool {
 
 func (s *environment) nodeReady() bool {
 	n := s.node()
-	if n == nil {
-		return false
-	}
-	for _, condition := range n.Status.Conditions {
-		if condition.Type == corev1.NodeReady {
-			return condition.Status == corev1.ConditionTrue
-		}
-	}
-	return false
+	return n != nil && slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+	})
 }

@@ -54,19 +54,14 @@ systemctl daemon-reload; systemctl start owner`)
 func newWorkstation(t testing.TB, processors int) (*environment, *vm.VM) {
 	t.Helper()
 	binaries := controlplane.RequireNode(t)
-	root, idler := t.TempDir(), buildIdler(t)
-	require.NoError(t, furnish(root, []string{agentImage(t), archive(t, idlerImage, idler, "idler")}))
+	root := t.TempDir()
+	furnish(t, root, agentImage(t))
 	require.NoError(t, os.CopyFS(filepath.Join(root, "opt/test"), os.DirFS("workstation")))
-	kubelet, err := os.ReadFile(filepath.Join(binaries, controlplane.KubeletBinary))
-	require.NoError(t, err)
-	for name, content := range map[string][]byte{
-		"root/java": idler, "opt/kubernetes/kubelet": kubelet,
+	systemdnode.WriteFiles(t, root, map[string]string{
+		"opt/kubernetes/kubelet": read(t, filepath.Join(binaries, controlplane.KubeletBinary)),
 		// Without the restrictions that a container needs.
-		"etc/k0s/containerd.toml": []byte("version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nsandbox_image = '" + idlerImage + "'\n"),
-	} {
-		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
-		require.NoError(t, os.WriteFile(filepath.Join(root, name), content, 0o755))
-	}
+		"etc/k0s/containerd.toml": "version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nsandbox_image = '" + idlerImage + "'\n",
+	})
 	s := &environment{TB: t, ssh: systemdnode.NewSSH(t)}
 	s.startClusters()
 	_, port := s.childAddress()

@@ -2,8 +2,6 @@ package integration
 
 import (
 	"context"
-	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -24,7 +22,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
-	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -150,28 +147,6 @@ func mergePatch(patch string) client.Patch {
 	return client.RawPatch(types.MergePatchType, data)
 }
 
-// freeAddress returns a local address with an unused port.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	addresses, err := process.FreeAddresses(1)
-	require.NoError(t, err)
-	return addresses[0]
-}
-
-// get returns the body of an HTTP GET, or "" unless its status is 200.
-func get(url string) string {
-	response, err := http.Get(url)
-	if err != nil {
-		return ""
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode != http.StatusOK {
-		return ""
-	}
-	return string(text)
-}
-
 func object(t *testing.T, apiVersion, kind, name, content string) *unstructured.Unstructured {
 	t.Helper()
 	u := &unstructured.Unstructured{}
@@ -217,9 +192,7 @@ func await(t *testing.T, u *unstructured.Unstructured, texts ...string) {
 // kubeconfigOf returns the kubeconfig of a user with a certificate.
 func kubeconfigOf(t *testing.T, on *controlplane.ControlPlane, name string) []byte {
 	t.Helper()
-	user, err := on.User(name)
-	require.NoError(t, err)
-	kubeconfig, err := user.KubeConfig()
+	kubeconfig, err := on.KubeconfigOf(name)
 	require.NoError(t, err)
 	return kubeconfig
 }

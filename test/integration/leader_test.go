@@ -18,13 +18,12 @@ import (
 // startReplica starts a controller with leader election, and waits until it has the metrics.
 func startReplica(t *testing.T, metrics ...string) *process.Process {
 	t.Helper()
-	addresses, err := process.FreeAddresses(2)
-	require.NoError(t, err)
-	p := startController(t, account, "--leader-elect", "--metrics-address="+addresses[0], "--health-address="+addresses[1])
-	require.NoError(t, p.AwaitReady("http://"+addresses[1]+"/readyz"))
-	require.NoError(t, p.AwaitReady("http://"+addresses[1]+"/healthz"))
+	address, health := process.FreeAddress(), process.FreeAddress()
+	p := startController(t, account, "--leader-elect", "--metrics-address="+address, "--health-address="+health)
+	require.NoError(t, p.AwaitReady("http://"+health+"/readyz"))
+	require.NoError(t, p.AwaitReady("http://"+health+"/healthz"))
 	for _, line := range metrics {
-		require.Eventually(t, func() bool { return strings.Contains(get("http://"+addresses[0]+"/metrics"), "\n"+line+"\n") }, waitTimeout, poll, line)
+		require.Eventually(t, func() bool { return strings.Contains(process.Get("http://"+address+"/metrics"), "\n"+line+"\n") }, waitTimeout, poll, line)
 	}
 	return p
 }

@@ -104,7 +104,7 @@ func newEnvironment(t *testing.T) (*testenv.Environment, context.Context) {
 	controlplane.Require(t)
 	t.Parallel() // waits for the end of the tests with their own controller
 	common.Do(func() {
-		common.metrics = freeAddress(t)
+		common.metrics = process.FreeAddress()
 		common.Process, common.err = launch(account, "--metrics-address="+common.metrics)
 	})
 	require.NoError(t, common.err)

@@ -51,7 +51,7 @@ func metricsIn(t *testing.T, file string) (names []string) {
 // scrape returns all metrics, and checks those of the controller with Prometheus' linter.
 func scrape(t *testing.T, address string) map[string]*dto.MetricFamily {
 	t.Helper()
-	text := get("http://" + address + "/metrics")
+	text := process.Get("http://" + address + "/metrics")
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
 	require.NoError(t, err)
@@ -102,7 +102,7 @@ func startPrometheus(t *testing.T, metrics string) string {
 	if err != nil {
 		return ""
 	}
-	dir, address := t.TempDir(), freeAddress(t)
+	dir, address := t.TempDir(), process.FreeAddress()
 	config := fmt.Sprintf(`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: c, static_configs: [{targets: [%q]}]}]}`, metrics)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600))
 	p, err := process.Start(exec.Command(binary, "--config.file="+filepath.Join(dir, "prometheus.yml"),
@@ -139,6 +139,6 @@ func requireDashboardValues(t *testing.T, prometheus string) {
 
 // hasValues reports whether a query returns at least one series, and no NaN.
 func hasValues(prometheus, query string) bool {
-	body := get("http://" + prometheus + "/api/v1/query?query=" + url.QueryEscape(query))
+	body := process.Get("http://" + prometheus + "/api/v1/query?query=" + url.QueryEscape(query))
 	return strings.Contains(body, `"value":[`) && !strings.Contains(body, `"NaN"`)
 }

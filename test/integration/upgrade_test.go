@@ -2,6 +2,7 @@ package integration
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"strconv"
@@ -27,14 +28,16 @@ import (
 func TestUpgrade_KeepsMachinesAndReclaimsInEveryOrder(t *testing.T) {
 	changeInstallation(t)
 	for i, commit := range released.Commits() {
-		t.Run(commit, func(t *testing.T) { upgradeFrom(t, &upgrade{hosts: 100 * i}, released.Checkout(t, commit)) })
+		t.Run(commit, func(t *testing.T) {
+			upgradeFrom(t, &upgrade{stop: func() {}, hosts: 100 * i}, released.Checkout(t, commit))
+		})
 	}
 }
 
-// upgrade has the running controller, and the number of the last host.
+// upgrade has the function that stops the running controller, and the number of the last host.
 type upgrade struct {
-	controller *process.Process
-	hosts      int
+	stop  func()
+	hosts int
 }
 
 func upgradeFrom(t *testing.T, e *upgrade, old released.Tree) {
@@ -103,25 +106,34 @@ func leaveOut(t *testing.T, tree released.Tree, resource string) {
 // is installed.
 func (e *upgrade) run(t *testing.T, program string) {
 	t.Helper()
-	if e.controller != nil {
-		e.controller.End(syscall.SIGTERM)
-	}
+	e.stop()
 	var deployment appsv1.Deployment
 	require.NoError(t, shared.Admin.Get(t.Context(), types.NamespacedName{Namespace: "5spot-system", Name: "5spot-controller"}, &deployment))
 	container := deployment.Spec.Template.Spec.Containers[0]
-	t.Setenv("FIVESPOT_PROBE_HOSTS", "false")
+	env := []string{"FIVESPOT_PROBE_HOSTS=false"}
 	for _, variable := range container.Env {
-		t.Setenv(variable.Name, cmp.Or(variable.Value, deployment.Namespace))
-		defer os.Unsetenv(variable.Name)
+		env = append(env, variable.Name+"="+cmp.Or(variable.Value, deployment.Namespace))
 	}
-	// The first release exits if its API server pauses for seconds, and no kubelet restarts it here.
-	elect := fmt.Sprint("--leader-elect=", program == os.Args[0])
-	p, err := shared.StartControllerOf(program, kubeconfigOf(t, shared.Management, testenv.ControllerUser),
-		append(container.Args, "--health-address=0", "--metrics-address=0", elect)...)
-	require.NoError(t, err)
-	e.controller = p
-	t.Cleanup(func() { p.End(syscall.SIGTERM) })
-	logOnFailure(t, p)
+	kubeconfig := kubeconfigOf(t, shared.Management, testenv.ControllerUser)
+	var running process.Cleanup
+	running.Run(func(ctx context.Context) error {
+		for { // like a kubelet, because a leader exits if its API server pauses for seconds
+			p, err := shared.StartControllerOf(program, env, kubeconfig, append(container.Args, "--health-address=0", "--metrics-address=0", "--leader-elect")...)
+			if err != nil {
+				return err
+			}
+			logOnFailure(t, p)
+			context.AfterFunc(ctx, func() { p.End(syscall.SIGTERM) })
+			if <-p.Ended(); ctx.Err() != nil {
+				return nil
+			}
+			if !strings.Contains(p.Log(), "leader election lost") {
+				return fmt.Errorf("the controller has ended: %w", p.ExitError())
+			}
+		}
+	})
+	e.stop = func() { require.NoError(t, running.Stop()) }
+	t.Cleanup(e.stop)
 }
 
 // lend returns machines that are Active, with the agent of the first release armed on each: the

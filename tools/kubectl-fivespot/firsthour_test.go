@@ -28,8 +28,7 @@ import (
 // firstHour follows the tutorial, then breaks the installation. The API server is its own child
 // cluster, and no controller runs.
 func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
-	admin, err := cp.KubeconfigFile()
-	require.NoError(t, err)
+	admin := cp.KubeconfigFile()
 	fivespot := func(args ...string) (string, error) {
 		return s.run(t, append(args, "--kubeconfig="+admin, "-n=lab")...)
 	}

@@ -86,9 +86,7 @@ func start(t *testing.T) (*server, *controlplane.ControlPlane) {
 	require.NoError(t, v1alpha1.AddToScheme(scheme))
 	admin, err := client.New(cp.Config, client.Options{Scheme: scheme})
 	require.NoError(t, err)
-	owner, err := cp.User("owner")
-	require.NoError(t, err)
-	content, err := owner.KubeConfig()
+	content, err := cp.KubeconfigOf("owner")
 	require.NoError(t, err)
 	s := &server{admin: admin, owner: filepath.Join(t.TempDir(), "kubeconfig")}
 	require.NoError(t, os.WriteFile(s.owner, content, 0o600))

@@ -1,16 +1,13 @@
 package main
 
 import (
-	"context"
 	"log/slog"
 	"os"
 	"os/exec"
 	"runtime"
 	"syscall"
-	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"k8s.io/utils/clock"
 
 	"5spot.finos.org/node-reclaim/agent/match"
@@ -18,6 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/watch"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/test/bench/report"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
@@ -25,64 +23,37 @@ import (
 const needle = "bench-needle"
 
 // bench is a part of the benchmark. What its methods start ends with it.
-type bench struct {
-	*testing.T
-	ctx   context.Context
-	scale float64
-}
-
-// part runs a part of b. If that fails, b ends too.
-func (b bench) part(name string, run func(bench)) {
-	passed := b.Run(name, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(b.ctx)
-		defer cancel()
-		run(bench{t, ctx, b.scale})
-	})
-	if !passed {
-		b.FailNow()
-	}
-}
-
-func (b bench) ok(err error) { require.NoError(b, err) }
-
-func (b bench) wait(d time.Duration) { b.ok(report.Wait(b.ctx, d)) }
-
-// repeat returns n measurements, or fewer in a trial run.
-func (b bench) repeat(n int, measure func() time.Duration) (all []time.Duration) {
-	for range report.Scaled(n, b.scale) {
-		all = append(all, measure())
-	}
-	return all
-}
+type bench struct{ report.Bench }
 
 // needle returns the path of a copy of sleep that matches.
 func (b bench) needle() string {
 	path, err := workstation.CopyOfSleep(b.TempDir(), needle)
-	b.ok(err)
+	b.OK(err)
 	return path
 }
 
 // cluster starts a control plane with a workstation.
 func (b bench) cluster() *workstation.Fixture {
-	w, err := workstation.Start(b.ctx, needle)
-	b.ok(err)
-	b.Cleanup(func() { b.ok(w.ControlPlane.Stop()) })
+	w, err := workstation.NewFixture(b.Ctx, controlplane.ForTest(b, controlplane.Options{}), needle)
+	b.OK(err)
+	_, err = w.Register(b.Ctx)
+	b.OK(err)
 	return w
 }
 
 // agent starts the agent, and waits until it is armed.
 func (b bench) agent(w *workstation.Fixture) *workstation.Agent {
 	agent, err := w.StartAgent(w.Agent)
-	b.ok(err)
+	b.OK(err)
 	b.Cleanup(func() { agent.End(syscall.SIGKILL) })
-	b.ok(w.Await(b.ctx, "armed"))
+	b.OK(w.Await(b.Ctx, "armed"))
 	return agent
 }
 
 // reader returns the agent's reader of /proc.
 func (b bench) reader() *process.Reader {
 	fs, err := process.Open("/proc", os.Getpid())
-	b.ok(err)
+	b.OK(err)
 	r := fs.NewReader(clock.RealClock{}, time.Second, func(int) {})
 	b.Cleanup(func() { r.Close(); fs.Close() })
 	return r
@@ -90,8 +61,8 @@ func (b bench) reader() *process.Reader {
 
 // start starts a process. The caller has to end it.
 func (b bench) start(command ...string) *exec.Cmd {
-	cmd := exec.CommandContext(b.ctx, command[0], command[1:]...)
-	b.ok(cmd.Start())
+	cmd := exec.CommandContext(b.Ctx, command[0], command[1:]...)
+	b.OK(cmd.Start())
 	return cmd
 }
 
@@ -118,7 +89,7 @@ func (b bench) observe(poll bool) *watch.Observer {
 		Poll: poll, Dial: watch.Connector, Beat: func() {},
 	})
 	o.Arm(bothLists())
-	go func() { _ = o.Run(b.ctx) }()
+	go func() { _ = o.Run(b.Ctx) }()
 	return o
 }
 
@@ -128,7 +99,7 @@ func (b bench) watchExecs() {
 	o := b.observe(false)
 	for {
 		select {
-		case <-b.ctx.Done():
+		case <-b.Ctx.Done():
 			return
 		case <-o.Matches():
 		case <-o.Modes():

@@ -27,7 +27,7 @@ func (b bench) briefProgram() []string {
 		return []string{"/bin/sleep", "0.02"}
 	}
 	path := filepath.Join(b.TempDir(), "brief")
-	b.ok(os.WriteFile(path, image(), 0o700))
+	b.OK(os.WriteFile(path, image(), 0o700))
 	return []string{path}
 }
 
@@ -62,7 +62,7 @@ func image() []byte {
 
 // startBrief starts n brief programs from a process of its own, and returns their number per second.
 func (b bench) startBrief(n int) float64 {
-	cmd := exec.CommandContext(b.ctx, os.Args[0], append([]string{"-pacer", strconv.Itoa(n)}, b.briefProgram()...)...)
+	cmd := exec.CommandContext(b.Ctx, os.Args[0], append([]string{"-pacer", strconv.Itoa(n)}, b.briefProgram()...)...)
 	began := time.Now()
 	out, err := cmd.CombinedOutput()
 	assert.NoError(b, err, "%s", out) //nolint:testifylint // any goroutine may call startBrief
@@ -78,6 +78,6 @@ func (b bench) pace(n int, command []string) {
 	for i := range n {
 		time.Sleep(time.Until(began.Add(time.Duration(i) * time.Second / execsPerSecond)))
 		_, err := syscall.ForkExec(command[0], command, &syscall.ProcAttr{})
-		b.ok(err)
+		b.OK(err)
 	}
 }

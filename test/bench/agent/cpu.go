@@ -38,9 +38,9 @@ func (b bench) cpuPerExec() report.Section {
 func (b bench) watcherCost(what string, command ...string) (report.Row, time.Duration) {
 	cmd := b.start(command...)
 	defer end(cmd)
-	b.ok(awaitListening(b.ctx, cmd.Process.Pid))
-	feed, err := procevents.Dial(b.ctx, procevents.ReceiveBuffer)
-	b.ok(err)
+	b.OK(awaitListening(b.Ctx, cmd.Process.Pid))
+	feed, err := procevents.Dial(b.Ctx, procevents.ReceiveBuffer)
+	b.OK(err)
 	defer feed.Close()
 	var execs atomic.Int64
 	go func() {
@@ -48,10 +48,11 @@ func (b bench) watcherCost(what string, command ...string) (report.Row, time.Dur
 			execs.Add(1)
 		}
 	}()
-	before := report.ProcessorTime(cmd.Process.Pid)
-	rate := b.startBrief(report.Scaled(10*execsPerSecond, b.scale))
-	b.wait(time.Second) // includes the cost of the watcher's queue
-	per := (report.ProcessorTime(cmd.Process.Pid) - before) / time.Duration(max(1, execs.Load()))
+	before, _ := b.Usage(cmd.Process.Pid)
+	rate := b.startBrief(b.Scaled(10 * execsPerSecond))
+	b.Wait(time.Second) // includes the cost of the watcher's queue
+	after, _ := b.Usage(cmd.Process.Pid)
+	per := (after - before) / time.Duration(max(1, execs.Load()))
 	return report.Row{What: what, Cells: []string{report.US(per), fmt.Sprint(execs.Load()), fmt.Sprintf("%.0f/s", rate)}}, per
 }
 

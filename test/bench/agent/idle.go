@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	idleShare = 0.001
-	idleRSS   = 16 << 10 // KiB
-	idleBytes = 16_000_000
+	idlePercent = 0.1
+	idleRSS     = 16 // MiB
+	idleBytes   = 16_000_000
 )
 
 func (b bench) idleCost() report.Section {
@@ -32,14 +32,14 @@ func (b bench) idleCost() report.Section {
 	}
 	w := b.cluster()
 	file, err := os.Stat(w.Agent)
-	b.ok(err)
+	b.OK(err)
 	agent := b.agent(w)
 	r, within := b.atRest("agent at rest", agent.PID(), fmt.Sprintf("%.1f MB", float64(file.Size())/1e6))
 	r.Budget, r.Missed = "< 0.1 %, ≤ 16 MiB, ≤ 16 MB", !within || file.Size() > idleBytes
-	b.ok(agent.Stop())
+	b.OK(agent.Stop())
 
 	typed, err := process.Start(exec.Command(os.Args[0], "-typed", w.Kubeconfig(), w.Name))
-	b.ok(err)
+	b.OK(err)
 	defer typed.End(syscall.SIGTERM)
 	require.Eventually(b, func() bool { return typed.Log() != "" }, time.Minute, 10*time.Millisecond)
 	require.Equal(b, ".", typed.Log())
@@ -50,29 +50,24 @@ func (b bench) idleCost() report.Section {
 
 // atRest measures a process after it has become idle, and reports whether it is within the budgets.
 func (b bench) atRest(what string, pid int, file string) (report.Row, bool) {
-	b.wait(5 * time.Second)
-	before, began := report.ProcessorTime(pid), time.Now()
-	b.wait(time.Duration(float64(2*time.Minute) * b.scale))
-	share := float64(report.ProcessorTime(pid)-before) / float64(time.Since(began))
-	rss, err := report.RSS(pid)
-	b.ok(err)
-	cells := []string{fmt.Sprintf("%.3f %%", 100*share), fmt.Sprintf("%.1f MiB", float64(rss)/1024), file}
-	return report.Row{What: what, Cells: cells}, share < idleShare && rss <= idleRSS
+	b.Wait(5 * time.Second)
+	percent, rss := b.AtRest(pid)
+	return report.Row{What: what, Cells: []string{fmt.Sprintf("%.3f %%", percent), fmt.Sprintf("%.1f MiB", rss), file}}, percent < idlePercent && rss <= idleRSS
 }
 
 // keepNode is the program to compare with. It keeps one Node in memory, and prints a dot when it
 // has it.
 func (b bench) keepNode(kubeconfig, name string) {
 	config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
-	b.ok(err)
+	b.OK(err)
 	client, err := kubernetes.NewForConfig(config)
-	b.ok(err)
+	b.OK(err)
 	own := informers.WithTweakListOptions(func(o *metav1.ListOptions) { o.FieldSelector = "metadata.name=" + name })
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, own)
 	nodes := factory.Core().V1().Nodes().Informer()
-	factory.Start(b.ctx.Done())
-	factory.WaitForCacheSync(b.ctx.Done())
+	factory.Start(b.Ctx.Done())
+	factory.WaitForCacheSync(b.Ctx.Done())
 	require.Len(b, nodes.GetStore().List(), 1)
 	fmt.Print(".")
-	<-b.ctx.Done()
+	<-b.Ctx.Done()
 }

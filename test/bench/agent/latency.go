@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -22,11 +21,8 @@ func (b bench) execToSeen() report.Section {
 		How:     "The time is measured from the call that starts a process, including the fork, to the match.",
 		Columns: []string{"p50", "p99", "max", "n"},
 	}
-	b.part("events", func(b bench) {
-		all := b.seen(false, 1000)
-		r := report.LatencyRow("proc connector", all)
-		r.Budget, r.Missed = "p50 ≤ 5 ms, p99 ≤ 25 ms", report.Quantile(all, 0.5) > 5*time.Millisecond || report.Quantile(all, 0.99) > 25*time.Millisecond
-		s.Rows = append(s.Rows, r)
+	b.Part("events", func(b report.Bench) {
+		s.Rows = append(s.Rows, report.BudgetRow("proc connector", bench{b}.seen(false, 1000), 5*time.Millisecond, 25*time.Millisecond))
 	})
 	s.Rows = append(s.Rows, report.LatencyRow("poll every 250 ms", b.seen(true, 100)))
 	return s
@@ -34,13 +30,13 @@ func (b bench) execToSeen() report.Section {
 
 func (b bench) seen(poll bool, n int) []time.Duration {
 	o, program := b.observe(poll), b.needle()
-	receive(b, "the detection mode", o.Modes())
-	return b.repeat(n, func() time.Duration {
+	report.Receive(b.Bench, "the detection mode", o.Modes())
+	return b.Repeat(n, func() time.Duration {
 		drop(o.Matches()) // one process may be reported twice, and an unread match would block others
 		began, cmd := time.Now(), b.start(program, "60")
 		defer end(cmd)
 		for {
-			if m := receive(b, "a match", o.Matches()); m.PID == cmd.Process.Pid {
+			if m := report.Receive(b.Bench, "a match", o.Matches()); m.PID == cmd.Process.Pid {
 				return m.SeenAt.Sub(began)
 			}
 		}
@@ -71,21 +67,21 @@ const pauseBetween = 60 * time.Millisecond
 // annotate starts the owner's program repeatedly, and returns the time until each request.
 func (b bench) annotate(w *workstation.Fixture) []time.Duration {
 	agent := b.agent(w)
-	defer func() { b.ok(agent.Stop()) }()
-	events, err := w.Admin.Watch(b.ctx, &corev1.NodeList{}, client.MatchingFields{"metadata.name": w.Name})
-	b.ok(err)
+	defer func() { b.OK(agent.Stop()) }()
+	events, err := w.Admin.Watch(b.Ctx, &corev1.NodeList{}, client.MatchingFields{"metadata.name": w.Name})
+	b.OK(err)
 	defer events.Stop()
-	return b.repeat(1000, func() time.Duration {
-		b.ok(errors.Join(w.Clear(b.ctx), w.Await(b.ctx, "armed")))
-		b.wait(pauseBetween) // the agent reads all processes after arming
+	return b.Repeat(1000, func() time.Duration {
+		b.OK(errors.Join(w.Clear(b.Ctx), w.Await(b.Ctx, "armed")))
+		b.Wait(pauseBetween) // the agent reads all processes after arming
 		drop(events.ResultChan())
 		began, cmd := time.Now(), b.start(w.Owner, "60")
 		defer end(cmd)
 		for node := (*corev1.Node)(nil); node == nil || node.Annotations[reclaim.AnnotationRequested] != "true"; {
-			node, _ = receive(b, "the request", events.ResultChan()).Object.(*corev1.Node)
+			node, _ = report.Receive(b.Bench, "the request", events.ResultChan()).Object.(*corev1.Node)
 		}
 		took := time.Since(began)
-		b.ok(w.Await(b.ctx, "requested"))
+		b.OK(w.Await(b.Ctx, "requested"))
 		return took
 	})
 }
@@ -93,27 +89,15 @@ func (b bench) annotate(w *workstation.Fixture) []time.Duration {
 // patchAlone writes requests without an agent, and pauses before each.
 func (b bench) patchAlone(w *workstation.Fixture, pause time.Duration) []time.Duration {
 	kubelet, err := client.New(w.Kubelet, client.Options{})
-	b.ok(err)
-	return b.repeat(1000, func() time.Duration {
+	b.OK(err)
+	return b.Repeat(1000, func() time.Duration {
 		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true",%q:%q,%q:%q}}}`, reclaim.AnnotationRequested,
 			reclaim.AnnotationReason, reclaim.ProcessMatch(needle), reclaim.AnnotationRequestedAt, time.Now().UTC().Format(time.RFC3339Nano))
 		time.Sleep(pause)
 		began := time.Now()
-		b.ok(kubelet.Patch(b.ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: w.Name}}, client.RawPatch(types.MergePatchType, patch)))
+		b.OK(kubelet.Patch(b.Ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: w.Name}}, client.RawPatch(types.MergePatchType, patch)))
 		return time.Since(began)
 	})
-}
-
-// receive returns the next value, or fails after a minute.
-func receive[T any](b bench, what string, from <-chan T) (value T) {
-	received := false
-	select {
-	case value, received = <-from:
-	case <-time.After(time.Minute):
-	case <-b.ctx.Done():
-	}
-	require.True(b, received, "waiting for %s", what)
-	return value
 }
 
 // drop discards the values so far.

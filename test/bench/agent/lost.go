@@ -25,7 +25,7 @@ func (b bench) lostByLifetime() report.Section {
 		seconds string
 		n       int
 	}{{"0", 5000}, {"0.001", 5000}, {"0.002", 5000}, {"0.005", 100_000}} {
-		n := report.Scaled(l.n, b.scale)
+		n := b.Scaled(l.n)
 		lost := b.countLost(l.seconds, n)
 		r := report.Row{What: "sleep " + l.seconds, Cells: []string{fmt.Sprint(lost), fmt.Sprint(n), fmt.Sprintf("%.3f %%", 100*float64(lost)/float64(n))}}
 		if l.seconds == "0.005" {
@@ -38,12 +38,12 @@ func (b bench) lostByLifetime() report.Section {
 
 func (b bench) countLost(seconds string, n int) int {
 	r, program := b.reader(), b.needle()
-	feed, err := procevents.Dial(b.ctx, procevents.ReceiveBuffer)
-	b.ok(err)
+	feed, err := procevents.Dial(b.Ctx, procevents.ReceiveBuffer)
+	b.OK(err)
 	var starter errgroup.Group
 	starter.Go(func() error {
 		defer feed.Close() // all processes have ended, so an event that is still unread is lost
-		cmd := exec.CommandContext(b.ctx, "xargs", "--max-procs=2", "--max-args=1", program)
+		cmd := exec.CommandContext(b.Ctx, "xargs", "--max-procs=2", "--max-args=1", program)
 		cmd.Stdin = strings.NewReader(strings.Repeat(seconds+"\n", n))
 		return cmd.Run()
 	})
@@ -53,10 +53,10 @@ func (b bench) countLost(seconds string, n int) int {
 			continue
 		}
 		if err != nil {
-			b.ok(starter.Wait())
+			b.OK(starter.Wait())
 			return lost
 		}
-		if hit, _ := r.Check(b.ctx, event.PID, m); hit != nil {
+		if hit, _ := r.Check(b.Ctx, event.PID, m); hit != nil {
 			lost--
 		}
 	}

@@ -28,8 +28,8 @@ func (b bench) pollCost() report.Section {
 		Columns: []string{"agent", "procfs used plainly", "two pgreps"},
 	}
 	for _, n := range []int{300, 1000, 5000} {
-		costs := b.pollCosts(report.Scaled(n, b.scale))
-		r := report.Row{What: strconv.Itoa(report.Scaled(n, b.scale)) + " processes"}
+		costs := b.pollCosts(b.Scaled(n))
+		r := report.Row{What: strconv.Itoa(b.Scaled(n)) + " processes"}
 		for _, c := range costs {
 			r.Cells = append(r.Cells, report.MS(c))
 		}
@@ -44,12 +44,12 @@ func (b bench) pollCost() report.Section {
 // pollCosts measures each kind of poll on a machine with n processes.
 func (b bench) pollCosts(n int) (costs []time.Duration) {
 	all, err := procfs.AllProcs()
-	b.ok(err)
+	b.OK(err)
 	for range n - len(all) {
 		defer end(b.start("/bin/sleep", "3600", "0", "0", "0")) // a typical number of arguments
 	}
 	r := b.reader()
-	agent := func() { b.ok(r.Sweep(b.ctx, bothLists(), func(process.Hit) bool { return false })) }
+	agent := func() { b.OK(r.Sweep(b.Ctx, bothLists(), func(process.Hit) bool { return false })) }
 	for _, poll := range []func(){agent, b.procfsPoll, b.pgrepPoll} {
 		before := usage()
 		for range pollRounds {
@@ -64,7 +64,7 @@ func (b bench) pollCosts(n int) (costs []time.Duration) {
 func (b bench) procfsPoll() {
 	config := bothLists().Config()
 	all, err := procfs.AllProcs()
-	b.ok(err)
+	b.OK(err)
 	for _, p := range all {
 		comm, _ := p.Comm() // empty if the process has ended
 		args, _ := p.CmdLine()
@@ -83,7 +83,7 @@ func (b bench) pgrepPoll() {
 		names = append(names, name[:min(15, len(name))]) // as the kernel truncates them
 	}
 	for option, patterns := range map[string][]string{"-x": names, "-f": config.MatchArgvSubstrings} {
-		err := exec.CommandContext(b.ctx, "pgrep", option, "--", strings.Join(patterns, "|")).Run()
+		err := exec.CommandContext(b.Ctx, "pgrep", option, "--", strings.Join(patterns, "|")).Run()
 		require.EqualError(b, err, "exit status 1", "nothing may match")
 	}
 }

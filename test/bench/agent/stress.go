@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"5spot.finos.org/node-reclaim/test/bench/report"
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
@@ -20,27 +20,26 @@ import (
 func (b bench) stress() report.Section {
 	w := b.cluster()
 	idle := b.agent(w)
-	b.wait(5 * time.Second)
+	b.Wait(5 * time.Second)
 	before, agent := idle.Goroutines(), b.agent(w)
-	loaded, over := context.WithCancel(b.ctx)
+	loaded, over := context.WithCancel(b.Ctx)
 	var rate float64
 	var rss []int // KiB, in the order of time
 	var load sync.WaitGroup
 	b.Cleanup(load.Wait)
 	load.Go(func() {
 		defer over()
-		rate = b.startBrief(max(report.Scaled(600, b.scale), 30) * execsPerSecond)
+		rate = b.startBrief(max(b.Scaled(600), 30) * execsPerSecond)
 	})
 	load.Go(func() {
-		for report.Wait(loaded, time.Second) == nil {
-			kib, err := report.RSS(agent.PID())
-			rss = append(rss, kib)
-			assert.NoError(b, errors.Join(err, w.Match(needle, fmt.Sprint("filler-", len(rss)))))
-		}
+		wait.UntilWithContext(loaded, func(context.Context) { assert.NoError(b, w.Match(needle, fmt.Sprint("filler-", time.Now().Unix()))) }, time.Second)
 	})
-	requests, outages := b.startOwner(loaded, w)
+	requests, outages := b.startOwner(loaded, w, func() {
+		_, mib := b.Usage(agent.PID())
+		rss = append(rss, int(1024*mib))
+	})
 	load.Wait()
-	b.ok(b.ctx.Err())
+	b.OK(b.Ctx.Err())
 	median := func(kib []int) int { return slices.Sorted(slices.Values(kib))[len(kib)/2] }
 	return report.Section{
 		Title: "Under load", Columns: []string{"before", "after"},
@@ -59,24 +58,25 @@ func growthRow(what string, before, after, limit int) report.Row {
 
 // startOwner starts the owner's program until the load ends, and every 20 s during an outage. It
 // returns the times from the program's start, or from the outage's end, to the request.
-func (b bench) startOwner(loaded context.Context, w *workstation.Fixture) (requests []time.Duration, outages int) {
+func (b bench) startOwner(loaded context.Context, w *workstation.Fixture, afterEach func()) (requests []time.Duration, outages int) {
 	for up := time.Now(); loaded.Err() == nil; {
-		b.ok(w.Await(b.ctx, "armed"))
+		b.OK(w.Await(b.Ctx, "armed"))
 		outage := time.Since(up) > 20*time.Second
 		if outage {
 			up, outages = time.Now(), outages+1
-			b.ok(w.ControlPlane.StopAPIServer())
+			b.OK(w.ControlPlane.StopAPIServer())
 		}
 		began, cmd := time.Now(), b.start(w.Owner, "600")
 		if outage {
-			b.wait(5 * time.Second)
-			b.ok(w.ControlPlane.StartAPIServer())
+			b.Wait(5 * time.Second)
+			b.OK(w.ControlPlane.StartAPIServer())
 			began = time.Now()
 		}
-		b.ok(w.Await(b.ctx, "requested"))
+		b.OK(w.Await(b.Ctx, "requested"))
 		requests = append(requests, time.Since(began))
 		end(cmd)
-		b.ok(w.Clear(b.ctx))
+		afterEach()
+		b.OK(w.Clear(b.Ctx))
 	}
 	return requests, outages
 }

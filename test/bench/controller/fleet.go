@@ -1,21 +1,20 @@
 package main
 
 import (
-	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/bench/report"
+	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -24,114 +23,91 @@ const (
 	perCluster = 100
 	// childName is the name of every child cluster. Their namespaces differ.
 	childName = "child"
-	// writers is the number of concurrent requests of this program.
-	writers = 16
+	// removalCluster is the namespace of a child cluster without a proxy.
+	removalCluster = "removal"
 )
 
-// fleet is the management cluster with its controller, the child clusters and their machines.
+// fleet is a bench with many machines.
 type fleet struct {
-	*testenv.Environment
-	// lost is called if the controller ends without being stopped.
-	lost       context.CancelCauseFunc
-	controller *controller
-	// machines are ordered by cluster.
-	machines   []lent
-	perCluster int
+	bench
+	byCluster [][]lent
 }
 
-// lent is a ScheduledMachine with its Machine and Node, which have the same name.
-type lent struct{ cluster, name string }
+// lent names a ScheduledMachine, its Machine and its Node.
+type lent = types.NamespacedName
 
-// started returns a measurement that first starts the fleet, unless it is running.
-func (f *fleet) started(measure report.Measurement) report.Measurement {
-	return func(ctx context.Context, scale float64) (report.Section, error) {
-		if f.controller != nil {
-			return measure(ctx, scale)
-		}
-		for _, step := range []func(context.Context) error{f.startControlPlanes, f.addClusters, f.startController, f.addMachines} {
-			if err := step(ctx); err != nil {
-				return report.Section{Title: "the fleet"}, err
-			}
-		}
-		return measure(ctx, scale)
+func named(namespace, prefix string, n int) (all []lent) {
+	for i := range n {
+		all = append(all, lent{Namespace: namespace, Name: fmt.Sprint(prefix, "-", i)})
 	}
+	return all
 }
 
-func (f *fleet) startControlPlanes(ctx context.Context) error {
-	env, err := testenv.Start(ctx, testenv.Options{})
-	if err == nil {
-		f.Environment = env
-	}
-	return err
+func nodeOf(l lent) *corev1.Node { return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: l.Name}} }
+
+func scheduledMachineOf(l lent) *v1alpha1.ScheduledMachine {
+	sm := testenv.ScheduledMachine(l.Name, l.Name+".invalid", "java")
+	sm.Namespace, sm.Spec.ClusterName = l.Namespace, childName
+	return sm
 }
 
-func (f *fleet) startController(ctx context.Context) (err error) {
-	if f.controller, err = startController(ctx, f.Environment, f.lost); err == nil {
-		f.Add(f.controller.Stop)
-	}
-	return err
+func machineOf(l lent) *unstructured.Unstructured {
+	machine := capi.Machine(scheduledMachineOf(l), capi.V1Beta2)
+	machine.SetOwnerReferences(nil)
+	return machine
 }
 
-// addClusters creates the ten child clusters before the controller is started. The controller is
-// stopped first, because the proxies wait for its connections.
-func (f *fleet) addClusters(ctx context.Context) error {
+func machineList() *unstructured.UnstructuredList {
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(capi.V1Beta2.MachineKind().GroupVersion().WithKind("MachineList"))
+	return list
+}
+
+func startFleet(b report.Bench) fleet {
+	f := fleet{bench: start(b, nil)}
+	f.addCluster(removalCluster, f.env.Child.Kubeconfig)
 	for i := range clusters {
-		cluster := fmt.Sprintf("team-%d", i)
-		proxy, err := newProxy(f.Child.Config, cluster)
-		if err != nil {
-			return err
-		}
-		f.Add(func() error { proxy.Close(); return nil })
-		config, err := kubeconfig(proxy)
-		if err != nil {
-			return err
-		}
-		if err := f.addCluster(ctx, cluster, config); err != nil {
-			return err
-		}
+		namespace := fmt.Sprint("team-", i)
+		f.addCluster(namespace, f.startProxy(namespace))
+		f.byCluster = append(f.byCluster, named(namespace, fmt.Sprint("ws-", i), f.Scaled(perCluster)))
 	}
-	return nil
+	f.lend(slices.Concat(f.byCluster...))
+	return f
 }
 
-// addMachines creates the machines of all clusters, and waits until they are Active.
-func (f *fleet) addMachines(ctx context.Context) error {
-	for i := range clusters {
-		for n := range f.perCluster {
-			f.machines = append(f.machines, lent{fmt.Sprintf("team-%d", i), fmt.Sprintf("ws-%d-%d", i, n)})
-		}
-	}
-	began := time.Now()
-	err := f.lend(ctx, f.machines)
-	fmt.Printf("(%d machines were lent in %s)\n\n", len(f.machines), time.Since(began).Round(time.Second))
-	return err
+func (f fleet) addCluster(namespace string, kubeconfig []byte) {
+	f.OK(f.env.Admin.Create(f.Ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
+	f.OK(stubk0smotron.CreateCluster(f.Ctx, f.env.Admin, types.NamespacedName{Namespace: namespace, Name: childName}, kubeconfig))
 }
 
-func (f *fleet) addCluster(ctx context.Context, namespace string, kubeconfig []byte) error {
-	if err := f.Admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}); err != nil {
-		return err
-	}
-	cluster := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"paused": false}}}
-	cluster.SetGroupVersionKind(schema.GroupVersionKind{Group: capi.Group, Version: string(capi.V1Beta2), Kind: "Cluster"})
-	cluster.SetNamespace(namespace)
-	cluster.SetName(childName)
-	if err := f.Admin.Create(ctx, cluster); err != nil {
-		return err
-	}
-	return f.Admin.Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: childName + "-kubeconfig"},
-		Type:       childcluster.SecretType,
-		Data:       map[string][]byte{childcluster.SecretKey: kubeconfig},
+// lend creates machines, and waits until all are Active and the controller has nothing left to do. It
+// uses watches, because polling each machine would load the API server more than creating them.
+func (f fleet) lend(machines []lent) {
+	awaitMachines := f.follow(f.env.Admin, machineList(), len(machines), added)
+	awaitActive := f.follow(f.env.Admin, &v1alpha1.ScheduledMachineList{}, len(machines), active)
+	f.OK(each(writers, machines, func(l lent) error {
+		return errors.Join(f.register(l), f.reportAgent(l, ""), f.env.Admin.Create(f.Ctx, scheduledMachineOf(l)))
+	}))
+	awaitMachines(time.Now())
+	f.OK(each(writers, machines, f.provision))
+	awaitActive(time.Now())
+	f.settle()
+}
+
+// settle waits until the controller uses less than a fiftieth of a processor.
+func (f fleet) settle() {
+	f.await("an idle controller", func() bool {
+		before, _ := f.Usage(f.controller.PID())
+		f.Wait(5 * time.Second)
+		after, _ := f.Usage(f.controller.PID())
+		return after-before < 100*time.Millisecond
 	})
 }
 
-// each calls a function for every machine, several at once.
-func each(ctx context.Context, machines []lent, call func(context.Context, lent) error) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(writers)
-	for _, l := range machines {
-		group.Go(func() error { return call(ctx, l) })
-	}
-	return group.Wait()
+// provision completes a Machine, like Cluster API.
+func (f fleet) provision(l lent) error {
+	const status = `{"status":{"nodeRef":{"name":%q},"initialization":{"bootstrapDataSecretCreated":true,"infrastructureProvisioned":true}}}`
+	return errors.Join(
+		f.env.Admin.Patch(f.Ctx, machineOf(l), merge(`{"spec":{"bootstrap":{"dataSecretName":"bench"}}}`)),
+		f.env.Admin.Status().Patch(f.Ctx, machineOf(l), merge(status, l.Name)))
 }
-
-func merge(patch string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(patch)) }

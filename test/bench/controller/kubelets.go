@@ -1,10 +1,9 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -12,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -21,16 +19,16 @@ import (
 // heartbeatInterval is the interval at which a kubelet renews its lease.
 const heartbeatInterval = 10 * time.Second
 
-// readyNode returns a Node of realistic size, which mostly consists of images.
-func readyNode(l lent) *corev1.Node {
+// register creates a Ready Node of realistic size, which mostly consists of images.
+func (f fleet) register(l lent) error {
 	node := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: l.name, Labels: map[string]string{
-			clusterLabel: l.cluster, corev1.LabelHostname: l.name, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64",
+		ObjectMeta: metav1.ObjectMeta{Name: l.Name, Labels: map[string]string{
+			clusterLabel: l.Namespace, corev1.LabelHostname: l.Name, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64",
 		}},
 		Spec: corev1.NodeSpec{ProviderID: "remote-machine://192.0.2.1:22"},
 		Status: corev1.NodeStatus{
-			Addresses:  []corev1.NodeAddress{{Type: corev1.NodeHostName, Address: l.name}},
-			NodeInfo:   corev1.NodeSystemInfo{KubeletVersion: "v1.37.2", MachineID: l.name, OperatingSystem: "linux", Architecture: "amd64"},
+			Addresses:  []corev1.NodeAddress{{Type: corev1.NodeHostName, Address: l.Name}},
+			NodeInfo:   corev1.NodeSystemInfo{KubeletVersion: "v1.37.2", MachineID: l.Name, OperatingSystem: "linux", Architecture: "amd64"},
 			Conditions: conditions(),
 		},
 	}
@@ -40,7 +38,7 @@ func readyNode(l lent) *corev1.Node {
 			Names: []string{image + "@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", image + ":v1"}, SizeBytes: 1 << 27,
 		})
 	}
-	return node
+	return f.env.ChildAdmin.Create(f.Ctx, node)
 }
 
 func conditions() []corev1.NodeCondition {
@@ -55,87 +53,48 @@ func conditions() []corev1.NodeCondition {
 	return all
 }
 
-// kubelets simulates the kubelets: it renews every lease each ten seconds, and updates the Node's
-// status in every nth round.
-type kubelets struct {
-	fleet *fleet
-	nth   int
-}
-
-// run starts the kubelets. The returned function stops them, and returns their error.
-func (k kubelets) run(ctx context.Context) (stop func() error) {
-	ctx, cancel := context.WithCancel(ctx)
-	var group sync.WaitGroup
-	errs := make([]error, clusters)
-	for i := range clusters {
-		own := k.fleet.machines[i*k.fleet.perCluster : (i+1)*k.fleet.perCluster]
-		group.Go(func() { errs[i] = k.heartbeat(ctx, own) })
-	}
-	return func() error {
-		cancel()
-		group.Wait()
-		for _, err := range errs {
-			if err != nil {
-				return fmt.Errorf("simulating kubelets: %w", err)
-			}
-		}
-		return nil
-	}
-}
-
-func (k kubelets) heartbeat(ctx context.Context, machines []lent) error {
-	ticker := time.NewTicker(heartbeatInterval / time.Duration(len(machines)))
-	defer ticker.Stop()
-	for tick := 0; ; tick++ {
+// heartbeat renews the leases and the agents' states, and updates the Nodes in every nth round.
+func (f fleet) heartbeat(machines []lent, nth int, stop <-chan struct{}) (err error) {
+	ticks := time.Tick(heartbeatInterval / time.Duration(len(machines)))
+	for tick := 0; err == nil; tick++ {
 		select {
-		case <-ctx.Done():
+		case <-stop:
 			return nil
-		case <-ticker.C:
+		case <-ticks:
 		}
 		l, round := machines[tick%len(machines)], tick/len(machines)
-		err := k.renew(ctx, l)
-		if err == nil && (round+tick)%k.nth == 0 {
-			err = k.report(ctx, l)
+		err = f.renew(l)
+		if (round+tick)%nth == 0 {
+			beat, _ := json.Marshal(map[string]any{"status": map[string]any{"conditions": conditions()}}) // API types can be encoded
+			err = errors.Join(err, f.env.ChildAdmin.Status().Patch(f.Ctx, nodeOf(l), client.RawPatch(types.StrategicMergePatchType, beat)))
 		}
-		if err == nil && (round+tick)%int(reclaim.RenewInterval/heartbeatInterval) == 0 {
-			err = k.fleet.reportAgent(ctx, l, time.Now().UTC().Format(time.RFC3339))
+		if (round+tick)%int(reclaim.RenewInterval/heartbeatInterval) == 0 {
+			err = errors.Join(err, f.reportAgent(l, time.Now().UTC().Format(time.RFC3339)))
 		}
-		if err != nil && ctx.Err() == nil {
-			return err
-		}
-	}
-}
-
-// reportAgent writes the state of an armed agent. Without renewedAt it never expires.
-func (f *fleet) reportAgent(ctx context.Context, l lent, renewedAt string) error {
-	config := reclaim.ConfigFor([]string{"java"})
-	state, err := json.Marshal(reclaim.AgentState{State: reclaim.StateArmed, ConfigHash: config.Hash(), RenewedAt: renewedAt})
-	if err != nil {
-		return err
-	}
-	return f.ChildAdmin.Patch(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: l.name}},
-		merge(fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, reclaim.AnnotationAgentState, state)))
-}
-
-func (k kubelets) renew(ctx context.Context, l lent) error {
-	lease := &coordinationv1.Lease{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: corev1.NamespaceNodeLease, Name: l.name},
-		Spec:       coordinationv1.LeaseSpec{HolderIdentity: &l.name, LeaseDurationSeconds: ptr.To[int32](40)},
-	}
-	renew := merge(fmt.Sprintf(`{"spec":{"renewTime":%q}}`, time.Now().UTC().Format(metav1.RFC3339Micro)))
-	err := k.fleet.ChildAdmin.Patch(ctx, lease.DeepCopy(), renew)
-	if apierrors.IsNotFound(err) {
-		return k.fleet.ChildAdmin.Create(ctx, lease)
 	}
 	return err
 }
 
-func (k kubelets) report(ctx context.Context, l lent) error {
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: l.name}}
-	beat, err := json.Marshal(map[string]any{"status": map[string]any{"conditions": conditions()}})
-	if err != nil {
-		return err
+func (f fleet) renew(l lent) error {
+	lease := &coordinationv1.Lease{
+		ObjectMeta: metav1.ObjectMeta{Namespace: corev1.NamespaceNodeLease, Name: l.Name},
+		Spec:       coordinationv1.LeaseSpec{HolderIdentity: &l.Name, LeaseDurationSeconds: new(int32(40))},
 	}
-	return k.fleet.ChildAdmin.Status().Patch(ctx, node, client.RawPatch(types.StrategicMergePatchType, beat))
+	err := f.env.ChildAdmin.Patch(f.Ctx, lease.DeepCopy(), merge(`{"spec":{"renewTime":%q}}`, time.Now().UTC().Format(metav1.RFC3339Micro)))
+	if apierrors.IsNotFound(err) {
+		return f.env.ChildAdmin.Create(f.Ctx, lease)
+	}
+	return err
+}
+
+// reportAgent writes the state of an armed agent. Without renewedAt it never expires.
+func (f fleet) reportAgent(l lent, renewedAt string) error {
+	state, _ := json.Marshal(reclaim.AgentState{State: reclaim.StateArmed, ConfigHash: reclaim.ConfigFor([]string{"java"}).Hash(), RenewedAt: renewedAt}) // strings alone
+	return f.env.ChildAdmin.Patch(f.Ctx, nodeOf(l), merge(`{"metadata":{"annotations":{%q:%q}}}`, reclaim.AnnotationAgentState, state))
+}
+
+// annotate writes the request to a Node, like the agent.
+func (f fleet) annotate(l lent) error {
+	return f.env.ChildAdmin.Patch(f.Ctx, nodeOf(l), merge(`{"metadata":{"annotations":{%q:"true",%q:"process-match: java",%q:%q}}}`,
+		reclaim.AnnotationRequested, reclaim.AnnotationReason, reclaim.AnnotationRequestedAt, time.Now().UTC().Format(time.RFC3339Nano)))
 }

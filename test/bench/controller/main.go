@@ -15,57 +15,31 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"flag"
-	"fmt"
-	"os"
-	"os/signal"
-	"slices"
-	"syscall"
 
 	"github.com/go-logr/logr"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/test/bench/report"
-	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := command(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-}
-
-func command(parent context.Context) (err error) {
-	ctx, lost := context.WithCancelCause(parent)
-	defer lost(nil)
-	out := flag.String("out", "docs/benchmarks/controller.md", "file to write")
-	accepted := flag.String("accepted", "test/bench/controller/accepted.tsv", "budgets that may be missed, with the reason")
-	scale := flag.Float64("scale", 1, "how much to measure, and on how many machines; below 1 is a trial run")
-	only := flag.String("only", "", "measure and print only this: exec, rest, burst, node or nodes")
-	flag.Parse()
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard()) // requests that are cancelled at the end of a section
-	f := &fleet{Environment: &testenv.Environment{}, perCluster: report.Scaled(perCluster, *scale), lost: lost}
-	defer func() { err = errors.Join(err, context.Cause(ctx), f.Stop()) }()
-	all := []report.Measurement{
-		func(ctx context.Context, scale float64) (report.Section, error) { return endToEnd(ctx, scale, lost) },
-		f.started(f.atRest), f.started(f.burst), f.started(f.removeFullNode), f.started(f.removeFullNodes),
-	}
-	if *only != "" {
-		n := slices.Index([]string{"exec", "rest", "burst", "node", "nodes"}, *only)
-		if n < 0 {
-			return fmt.Errorf("-only %s: see -help", *only)
+	report.Main("controller", flag.NewFlagSet("controller", flag.ExitOnError), func(b report.Bench) {
+		var shared fleet
+		onFleet := func(measure func(fleet) report.Section) func(report.Bench) report.Section {
+			return func(part report.Bench) report.Section {
+				if shared.env == nil {
+					shared = startFleet(b)
+				}
+				shared.T = part.T
+				return measure(shared)
+			}
 		}
-		all, *out = all[n:n+1], os.DevNull
-	}
-	return report.Report{
-		Title: "What the controller costs, and how quick it is", Target: "bench-controller", Measurements: all, Partial: *only != "",
-	}.Write(ctx, *out, *accepted, *scale)
+		b.OK(b.Write("What the controller costs, and how quick it is", map[string]func(report.Bench) report.Section{
+			"exec": endToEnd, "rest": onFleet(fleet.atRest), "burst": onFleet(fleet.burst), "node": onFleet(fleet.fullNode), "nodes": onFleet(fleet.fullNodes),
+		}, "exec", "rest", "burst", "node", "nodes"))
+	})
 }

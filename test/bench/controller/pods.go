@@ -1,12 +1,10 @@
 package main
 
 import (
-	"context"
-	"fmt"
-
-	"golang.org/x/sync/errgroup"
+	"github.com/stretchr/testify/assert"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -16,45 +14,34 @@ const (
 	parallelDeletes = 48
 )
 
-// fill creates pods on a Node.
-func fill(ctx context.Context, c client.Client, node string) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(writers)
-	for i := range podsPerNode {
-		group.Go(func() error {
-			return c.Create(ctx, &corev1.Pod{
-				ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceDefault, Name: fmt.Sprintf("%s-%d", node, i)},
-				Spec:       corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "main", Image: "registry.example.org/main"}}},
+// fill creates pods on Nodes. The returned function removes those that remain.
+func (b bench) fill(nodes ...lent) (empty func()) {
+	for _, l := range nodes {
+		b.OK(each(writers, named(metav1.NamespaceDefault, l.Name, podsPerNode), func(pod types.NamespacedName) error {
+			return b.env.ChildAdmin.Create(b.Ctx, &corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name},
+				Spec:       corev1.PodSpec{NodeName: l.Name, Containers: []corev1.Container{{Name: "main", Image: "registry.example.org/main"}}},
 			})
-		})
+		}))
 	}
-	return group.Wait()
+	return func() {
+		for _, l := range nodes {
+			b.OK(b.deletePods(b.podsOn(l), 0))
+		}
+	}
 }
 
-func podsOn(ctx context.Context, c client.Client, node string) ([]corev1.Pod, error) {
+func onNode(l lent) client.ListOption { return client.MatchingFields{"spec.nodeName": l.Name} }
+
+// podsOn may be called by any goroutine.
+func (b bench) podsOn(l lent) []corev1.Pod {
 	var pods corev1.PodList
-	err := c.List(ctx, &pods, client.MatchingFields{"spec.nodeName": node})
-	return pods.Items, err
+	assert.NoError(b, b.env.ChildAdmin.List(b.Ctx, &pods, onNode(l)))
+	return pods.Items
 }
 
-// removePods deletes the pods in parallel. With a grace period of 0 they disappear immediately, as
-// if their kubelet had ended their containers.
-func removePods(ctx context.Context, c client.Client, pods []corev1.Pod, grace int64) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallelDeletes)
-	for i := range pods {
-		group.Go(func() error {
-			return client.IgnoreNotFound(c.Delete(ctx, &pods[i], client.GracePeriodSeconds(grace)))
-		})
-	}
-	return group.Wait()
-}
-
-// clearNode deletes the remaining pods of a Node.
-func clearNode(ctx context.Context, c client.Client, node string) error {
-	pods, err := podsOn(ctx, c, node)
-	if err != nil {
-		return err
-	}
-	return removePods(ctx, c, pods, 0)
+// deletePods deletes pods in parallel. With a grace period of 0 they disappear immediately, as if
+// their kubelet had ended their containers.
+func (b bench) deletePods(pods []corev1.Pod, grace client.GracePeriodSeconds) error {
+	return each(parallelDeletes, pods, func(pod corev1.Pod) error { return client.IgnoreNotFound(b.env.ChildAdmin.Delete(b.Ctx, &pod, grace)) })
 }

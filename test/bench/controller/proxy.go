@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/pem"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -16,16 +15,13 @@ import (
 // clusterLabel is the label with the child cluster of a Node.
 const clusterLabel = "example.org/bench-cluster"
 
-// newProxy returns a proxy to the child control plane that lists only the Nodes of one cluster.
-func newProxy(child *rest.Config, cluster string) (*httptest.Server, error) {
-	target, err := url.Parse(child.Host)
-	if err != nil {
-		return nil, err
-	}
-	transport, err := rest.TransportFor(child)
-	if err != nil {
-		return nil, err
-	}
+// startProxy starts a proxy to the child control plane that lists only the Nodes of one cluster, and
+// returns its kubeconfig.
+func (b bench) startProxy(cluster string) []byte {
+	target, err := url.Parse(b.env.Child.Config.Host)
+	b.OK(err)
+	transport, err := rest.TransportFor(b.env.Child.Config)
+	b.OK(err)
 	proxy := &httputil.ReverseProxy{
 		Transport:     transport,
 		FlushInterval: -1, // watches
@@ -43,11 +39,8 @@ func newProxy(child *rest.Config, cluster string) (*httptest.Server, error) {
 	server := httptest.NewUnstartedServer(proxy)
 	server.EnableHTTP2 = true
 	server.StartTLS()
-	return server, nil
-}
+	b.env.Add(func() error { server.Close(); return nil }) // after the controller, whose connections it waits for
 
-// kubeconfig returns the kubeconfig of a proxy.
-func kubeconfig(server *httptest.Server) ([]byte, error) {
 	const name = "bench"
 	data, err := clientcmd.Write(api.Config{
 		Clusters: map[string]*api.Cluster{name: {
@@ -58,8 +51,6 @@ func kubeconfig(server *httptest.Server) ([]byte, error) {
 		Contexts:       map[string]*api.Context{name: {Cluster: name, AuthInfo: name}},
 		CurrentContext: name,
 	})
-	if err != nil {
-		return nil, fmt.Errorf("writing a proxy's kubeconfig: %w", err)
-	}
-	return data, nil
+	b.OK(err)
+	return data
 }

@@ -1,28 +1,20 @@
-// Package report writes the results of benchmarks: tables with budgets and figures to compare with,
-// and the machine on which they were measured. It does not depend on what is measured.
+// Package report runs benchmarks and writes their results: tables with budgets and figures to compare
+// with, and the machine on which they were measured. It does not depend on what is measured.
 package report
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"5spot.finos.org/node-reclaim/test/framework/table"
 )
-
-// Measurement returns a section of a report. scale is 1 for a complete measurement, and less for a
-// trial run.
-type Measurement func(ctx context.Context, scale float64) (Section, error)
 
 // Section is a table with a title.
 type Section struct {
@@ -41,45 +33,37 @@ type Row struct {
 	Missed bool
 }
 
-// Report is a page of measurements.
-type Report struct {
-	// Title is the title of the page. Target is the make target that writes it.
-	Title, Target string
-	Measurements  []Measurement
-	// Partial is true if measurements are left out, so that an excuse may have no row.
-	Partial bool
+// Within returns the row with a budget.
+func (r Row) Within(budget string, met bool) Row {
+	r.Budget, r.Missed = budget, !met
+	return r
 }
 
-// Write measures, and writes the page to out. It returns an error for every missed budget that is
-// not listed in the table accepted.
-func (r Report) Write(ctx context.Context, out, accepted string, scale float64) error {
-	excuses, err := readExcuses(accepted)
-	if err != nil {
-		return err
-	}
-	page := "<!-- Written by `make " + r.Target + "`. -->\n# " + r.Title + "\n\n" + describeMachine() + "\n"
-	var sections []Section
-	for _, measure := range r.Measurements {
-		began := time.Now()
-		section, err := measure(ctx, scale)
-		if err != nil {
-			return fmt.Errorf("measuring %s: %w", section.Title, err)
+// Write measures the parts that order names, and writes the page. With -only it prints any one part
+// instead. It returns an error for every missed budget that has no excuse.
+func (b Bench) Write(title string, parts map[string]func(Bench) Section, order ...string) error {
+	if b.only != "" {
+		if parts[b.only] == nil {
+			return fmt.Errorf("-only takes one of %s", strings.Join(slices.Sorted(maps.Keys(parts)), ", "))
 		}
-		text := section.markdown(excuses)
-		fmt.Printf("%s(%s took %s)\n\n", text, section.Title, time.Since(began).Round(time.Second))
-		page += "\n" + text
-		sections = append(sections, section)
+		order, b.out = []string{b.only}, os.DevNull
 	}
-	if err := os.MkdirAll(filepath.Dir(out), 0o755); err != nil {
-		return fmt.Errorf("writing the report: %w", err)
+	rows, err := table.Read(b.accepted)
+	b.OK(err)
+	excuses := map[string]string{}
+	for _, r := range rows {
+		excuses[r["what"]] = r["reason"]
 	}
-	if err := os.WriteFile(out, []byte(page), 0o600); err != nil {
-		return fmt.Errorf("writing the report: %w", err)
+	page := "<!-- Written by `make bench-" + b.Name() + "`. -->\n# " + title + "\n\n" + b.describeMachine() + "\n"
+	sections := make([]Section, len(order))
+	for i, name := range order {
+		b.Part(name, func(b Bench) { sections[i] = parts[name](b) })
+		fmt.Println(sections[i].markdown(excuses))
+		page += "\n" + sections[i].markdown(excuses)
 	}
-	if r.Partial {
-		scale = 0
-	}
-	return judge(sections, excuses, scale)
+	b.OK(os.MkdirAll(filepath.Dir(b.out), 0o755))
+	b.OK(os.WriteFile(b.out, []byte(page), 0o600))
+	return judge(sections, excuses, b.scale == 1 && b.only == "")
 }
 
 // markdown returns the section as a table, with the reasons for missed budgets below.
@@ -104,9 +88,9 @@ func (s Section) markdown(excuses map[string]string) string {
 }
 
 // judge returns an error for every missed budget without an excuse, for rows with the same name,
-// and for excuses without a row. The last check is omitted in a trial run, in which names may
+// and for excuses without a row. The last check needs a complete run: in a trial run, names may
 // contain other numbers.
-func judge(sections []Section, excuses map[string]string, scale float64) error {
+func judge(sections []Section, excuses map[string]string, complete bool) error {
 	var errs []error
 	seen := map[string]bool{}
 	for _, s := range sections {
@@ -124,41 +108,11 @@ func judge(sections []Section, excuses map[string]string, scale float64) error {
 		}
 	}
 	for _, what := range slices.Sorted(maps.Keys(excuses)) {
-		if scale == 1 && !seen[what] {
+		if complete && !seen[what] {
 			errs = append(errs, fmt.Errorf("no row with a budget is called %q, which is excused", what))
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// readExcuses returns the reasons for missed budgets by row.
-func readExcuses(path string) (map[string]string, error) {
-	rows, err := table.Read(path)
-	if err != nil {
-		return nil, err
-	}
-	excuses := map[string]string{}
-	for _, r := range rows {
-		excuses[r["what"]] = r["reason"]
-	}
-	return excuses, nil
-}
-
-func describeMachine() string {
-	var name unix.Utsname
-	_ = unix.Uname(&name)
-	cpu := "unknown processor"
-	if info, err := os.ReadFile("/proc/cpuinfo"); err == nil {
-		for line := range strings.Lines(string(info)) {
-			if value, ok := strings.CutPrefix(line, "model name\t: "); ok {
-				cpu = strings.TrimSpace(value)
-				break
-			}
-		}
-	}
-	load, _ := os.ReadFile("/proc/loadavg")
-	return fmt.Sprintf("Measured on %d × %s, Linux %s, %s, GOMAXPROCS %d; load average before: %s.", runtime.NumCPU(), cpu,
-		unix.ByteSliceToString(name.Release[:]), runtime.Version(), runtime.GOMAXPROCS(0), strings.Join(strings.Fields(string(load))[:3], ", "))
 }
 
 // Quantile returns a quantile of durations by nearest rank, with q from 0 to 1: the smallest
@@ -176,6 +130,12 @@ func LatencyRow(what string, all []time.Duration) Row {
 	}}
 }
 
+// BudgetRow is LatencyRow with a budget.
+func BudgetRow(what string, all []time.Duration, p50, p99 time.Duration) Row {
+	budget := fmt.Sprintf("p50 ≤ %d ms, p99 ≤ %d ms", p50.Milliseconds(), p99.Milliseconds())
+	return LatencyRow(what, all).Within(budget, Quantile(all, 0.5) <= p50 && Quantile(all, 0.99) <= p99)
+}
+
 func inMS(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
 // MS formats a duration in milliseconds.
@@ -183,6 +143,3 @@ func MS(d time.Duration) string { return fmt.Sprintf("%.2f ms", inMS(d)) }
 
 // US formats a duration in microseconds.
 func US(d time.Duration) string { return fmt.Sprintf("%.1f µs", float64(d)/float64(time.Microsecond)) }
-
-// Scaled returns n scaled for a trial run, at least 1.
-func Scaled(n int, scale float64) int { return max(1, int(float64(n)*scale)) }

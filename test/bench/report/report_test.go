@@ -1,8 +1,6 @@
 package report
 
 import (
-	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -44,7 +42,7 @@ func TestJudge(t *testing.T) {
 	for name, tt := range map[string]struct {
 		rows    []Row
 		excuses map[string]string
-		scale   float64
+		trial   bool
 		says    string
 	}{
 		"met":                                    {rows: []Row{met}},
@@ -55,18 +53,15 @@ func TestJudge(t *testing.T) {
 		"two budgets of one name":                {rows: []Row{met, met}, says: `another row with a budget is called "a"`},
 		"a peer of the same name":                {rows: []Row{met, peer}},
 		"an excuse for nothing":                  {rows: []Row{met}, excuses: map[string]string{"c": "because"}, says: `no row with a budget is called "c"`},
-		"an excuse for nothing, in a rehearsal":  {rows: []Row{met}, excuses: map[string]string{"c": "because"}, scale: 0.1},
+		"an excuse for nothing, in a rehearsal":  {rows: []Row{met}, excuses: map[string]string{"c": "because"}, trial: true},
 		"an excuse for a peer, which needs none": {rows: []Row{peer}, excuses: map[string]string{"a": "because"}, says: `no row with a budget is called "a"`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if tt.scale == 0 {
-				tt.scale = 1
-			}
 			var sections []Section
 			for _, row := range tt.rows { // one section each: names must be unique across sections
 				sections = append(sections, Section{Title: "Section", Rows: []Row{row}})
 			}
-			err := judge(sections, tt.excuses, tt.scale)
+			err := judge(sections, tt.excuses, !tt.trial)
 			if tt.says == "" {
 				require.NoError(t, err)
 				return
@@ -83,19 +78,15 @@ func TestWrite_WritesReportIfBudgetIsMissed(t *testing.T) {
 		{What: "slow", Cells: []string{"3 ms"}, Budget: "≤ 2 ms", Missed: true},
 		{What: "slower", Cells: []string{"4 ms"}, Budget: "≤ 2 ms", Missed: true},
 	}}
-	r := Report{Title: "Page", Target: "bench", Measurements: []Measurement{func(context.Context, float64) (Section, error) { return section, nil }}}
-	err := r.Write(t.Context(), out, accepted, 1)
+	b := Bench{T: t, Ctx: t.Context(), out: out, accepted: accepted, scale: 1}
+	parts := map[string]func(Bench) Section{"one": func(Bench) Section { return section }}
+	err := b.Write("Page", parts, "one")
 	require.EqualError(t, err, "Section: slower: 4 ms, budget ≤ 2 ms")
 	page, err := os.ReadFile(out)
 	require.NoError(t, err)
 	require.Contains(t, string(page), "## Section\nBy hand.\n\n| | p50 | budget |\n|---|---|---|\n| slow | 3 ms | ≤ 2 ms **missed** |\n")
 	require.Contains(t, string(page), "\nBudget missed by \"slow\": the disk.\n")
-}
 
-func TestWrite_ReturnsErrorOfMeasurement(t *testing.T) {
-	accepted := filepath.Join(t.TempDir(), "accepted.tsv")
-	require.NoError(t, os.WriteFile(accepted, []byte("what\treason\n"), 0o600))
-	fault := errors.New("no such machine")
-	r := Report{Measurements: []Measurement{func(context.Context, float64) (Section, error) { return Section{Title: "Section"}, fault }}}
-	require.ErrorIs(t, r.Write(t.Context(), filepath.Join(t.TempDir(), "page.md"), accepted, 1), fault)
+	b.only = "two"
+	require.EqualError(t, b.Write("Page", parts, "one"), "-only takes one of one")
 }

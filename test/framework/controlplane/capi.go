@@ -3,7 +3,6 @@ package controlplane
 import (
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,22 +14,18 @@ import (
 
 // StartCAPI starts Cluster API's core manager on c and waits until it is ready. Stop it before c.
 func (c *ControlPlane) StartCAPI() (*process.Process, error) {
-	addresses, err := process.FreeAddresses(2)
-	if err != nil {
-		return nil, err
+	// The manager needs a key pair to start, although no webhook is configured.
+	certificate, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", nil, nil)
+	if err := errors.Join(err, os.WriteFile(c.File("tls.crt"), certificate, 0o600), os.WriteFile(c.File("tls.key"), key, 0o600)); err != nil {
+		return nil, fmt.Errorf("making the webhook's certificate: %w", err)
 	}
-	certDir, err := c.webhookCertificate()
-	if err != nil {
-		return nil, err
-	}
-	_, port, _ := net.SplitHostPort(addresses[0])
-	m, err := c.start(CAPIBinary, "--webhook-cert-dir="+certDir, "--webhook-port="+port,
-		"--health-addr="+addresses[1], "--diagnostics-address=0", "--leader-elect=false",
+	health := process.FreeAddress()
+	m, err := c.start(CAPIBinary, "--webhook-cert-dir="+c.File(""), fmt.Sprint("--webhook-port=", process.FreePort()), "--health-addr="+health, "--diagnostics-address=0",
 		"--skip-crd-migration-phases=StorageVersionMigration,CleanupManagedFields") // for old objects; they need more CRDs
 	if err != nil {
 		return nil, err
 	}
-	if err := m.AwaitReady("http://" + addresses[1] + "/readyz"); err != nil {
+	if err := m.AwaitReady("http://" + health + "/readyz"); err != nil {
 		return nil, errors.Join(err, m.Stop())
 	}
 	return m, nil
@@ -38,23 +33,5 @@ func (c *ControlPlane) StartCAPI() (*process.Process, error) {
 
 // start starts one of the built programs as a cluster administrator.
 func (c *ControlPlane) start(name string, args ...string) (*process.Process, error) {
-	kubeconfig, err := c.KubeconfigFile()
-	if err != nil {
-		return nil, err
-	}
-	return process.Start(exec.Command(filepath.Join(c.assets, name), append(args, "--kubeconfig="+kubeconfig)...))
-}
-
-// webhookCertificate creates the key pair that the manager needs to start, although no webhook is
-// configured.
-func (c *ControlPlane) webhookCertificate() (string, error) {
-	dir := c.dir.Join("webhook")
-	certificate, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", nil, nil)
-	if err != nil {
-		return "", fmt.Errorf("making the webhook's certificate: %w", err)
-	}
-	return dir, errors.Join(
-		os.MkdirAll(dir, 0o700),
-		os.WriteFile(filepath.Join(dir, "tls.crt"), certificate, 0o600),
-		os.WriteFile(filepath.Join(dir, "tls.key"), key, 0o600))
+	return process.Start(exec.Command(filepath.Join(c.assets, name), append(args, "--kubeconfig="+c.KubeconfigFile(), "--leader-elect=false")...))
 }

@@ -3,13 +3,16 @@ package controlplane
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
@@ -94,7 +97,7 @@ func Start(o Options) (_ *ControlPlane, err error) {
 	}
 	c.Config.QPS = -1 // no throttling in the client
 	c.Kubeconfig = c.env.KubeConfig
-	return c, nil
+	return c, errors.Join(os.WriteFile(c.KubeconfigFile(), c.Kubeconfig, 0o600), os.WriteFile(c.File("ca.pem"), c.Config.CAData, 0o600))
 }
 
 func (c *ControlPlane) environment(o Options, policy string) *envtest.Environment {
@@ -116,7 +119,9 @@ func (c *ControlPlane) environment(o Options, policy string) *envtest.Environmen
 	}
 	// envtest deletes its default directory in StopAPIServer. The next start would use another CA.
 	env.ControlPlane.GetAPIServer().CertDir = c.dir.Join("certs")
-	env.ControlPlane.Etcd = &envtest.Etcd{DataDir: c.dir.Join("etcd")}
+	env.ControlPlane.Etcd = &envtest.Etcd{DataDir: c.dir.Join("etcd"), URL: &url.URL{Scheme: "http", Host: process.FreeAddress()}}
+	env.ControlPlane.Etcd.Configure().Set("listen-peer-urls", "http://"+process.FreeAddress())
+	env.ControlPlane.GetAPIServer().ListenAddr = envtest.ListenAddr{Address: "127.0.0.1", Port: strconv.Itoa(process.FreePort())}
 	env.ControlPlane.GetAPIServer().Configure().
 		Set("authorization-mode", "Node", "RBAC").
 		Append("enable-admission-plugins", "NodeRestriction").
@@ -145,6 +150,15 @@ func (c *ControlPlane) User(name string, groups ...string) (*envtest.Authenticat
 		return nil, fmt.Errorf("adding user %s: %w", name, err)
 	}
 	return user, nil
+}
+
+// KubeconfigOf returns the kubeconfig of a User.
+func (c *ControlPlane) KubeconfigOf(name string, groups ...string) ([]byte, error) {
+	user, err := c.User(name, groups...)
+	if err != nil {
+		return nil, err
+	}
+	return user.KubeConfig()
 }
 
 // File returns the path of a file in the control plane's directory, which is removed with it. A
@@ -176,13 +190,7 @@ func ForTest(t testing.TB, o Options) *ControlPlane {
 	t.Helper()
 	Require(t)
 	c, err := Start(o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := c.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, c.Stop()) })
 	return c
 }

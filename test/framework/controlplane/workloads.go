@@ -2,9 +2,9 @@ package controlplane
 
 import (
 	"errors"
-	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"5spot.finos.org/node-reclaim/test/framework/process"
@@ -34,30 +34,14 @@ func RequireNode(t testing.TB) string {
 	return dir
 }
 
+// StartControllers starts a controller manager with only the named controllers. Stop it before c.
+func (c *ControlPlane) StartControllers(names ...string) (*process.Process, error) {
+	return c.start(controllerManagerBinary, "--controllers="+strings.Join(names, ","), "--secure-port=0",
+		"--root-ca-file="+c.File("ca.pem"), "--flex-volume-plugin-dir="+c.File("flex"))
+}
+
 // StartWorkloads starts the controller manager and the scheduler, so that DaemonSets get pods,
-// which run as their ServiceAccount. It requires [Options.Workloads]. Call the returned function
-// before c is stopped.
-func (c *ControlPlane) StartWorkloads() (stop func() error, err error) {
-	authority := c.dir.Join("ca.pem")
-	if err := os.WriteFile(authority, c.Config.CAData, 0o600); err != nil {
-		return nil, err
-	}
-	addresses, err := process.FreeAddresses(2)
-	if err != nil {
-		return nil, err
-	}
-	var running process.Cleanup
-	for i, command := range [][]string{
-		{controllerManagerBinary, "--controllers=" + workloadControllers, "--root-ca-file=" + authority},
-		{schedulerBinary},
-	} {
-		_, port, _ := net.SplitHostPort(addresses[i])
-		p, err := c.start(command[0], append(command[1:], "--leader-elect=false", "--bind-address=127.0.0.1",
-			"--secure-port="+port, "--cert-dir="+c.dir.Join("workloads"))...)
-		if err != nil {
-			return nil, errors.Join(err, running.Stop())
-		}
-		running.Add(p.Stop)
-	}
-	return running.Stop, nil
+// which run as their ServiceAccount. It requires [Options.Workloads].
+func (c *ControlPlane) StartWorkloads(running *process.Cleanup) error {
+	return errors.Join(running.Started(c.StartControllers(workloadControllers)), running.Started(c.start(schedulerBinary, "--secure-port=0")))
 }

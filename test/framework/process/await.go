@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -25,6 +24,14 @@ type Cleanup []func() error
 // Add adds a function.
 func (c *Cleanup) Add(stop func() error) { *c = append(*c, stop) }
 
+// Started adds the Stop of a program unless its start has failed, and returns err.
+func (c *Cleanup) Started(p *Process, err error) error {
+	if err == nil {
+		c.Add(p.Stop)
+	}
+	return err
+}
+
 // Run runs a function in the background. Stop ends its context and returns its error.
 func (c *Cleanup) Run(run func(context.Context) error) {
 	ctx, cancel := context.WithCancel(context.Background())
@@ -41,18 +48,4 @@ func (c *Cleanup) Stop() error {
 	}
 	*c = nil
 	return errors.Join(errs...)
-}
-
-// FreeAddresses returns n different loopback addresses on which no program listens.
-func FreeAddresses(n int) ([]string, error) {
-	var addresses []string
-	for range n {
-		listener, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer listener.Close()
-		addresses = append(addresses, listener.Addr().String())
-	}
-	return addresses, nil
 }

@@ -13,18 +13,16 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"sync/atomic"
 	"syscall"
 	"time"
 )
 
 const (
-	// readyTimeout is long because ten control planes may start at once on two cores.
-	readyTimeout = 5 * time.Minute
+	// readyTimeout is long because an emulated workstation may boot beside ten control planes.
+	readyTimeout = 15 * time.Minute
 	stopTimeout  = time.Minute
 )
 
@@ -33,11 +31,10 @@ type Process struct {
 	// Started is the time just before the call that started the program.
 	Started time.Time
 
-	cmd     *exec.Cmd
-	log     *os.File
-	ended   chan struct{}
-	exit    error // set before ended is closed
-	stopped atomic.Bool
+	cmd   *exec.Cmd
+	log   *os.File
+	ended chan struct{}
+	exit  error // set before ended is closed
 }
 
 // Start starts a program, whose output goes to its log. Ctrl-C in a terminal does not reach it, so
@@ -90,22 +87,13 @@ func (p *Process) Running() bool {
 	}
 }
 
-// Stopped reports whether End or Stop was called.
-func (p *Process) Stopped() bool { return p.stopped.Load() }
-
-// Signal sends a signal, and does not wait.
-func (p *Process) Signal(s syscall.Signal) {
-	p.stopped.Store(true)
-	_ = p.cmd.Process.Signal(s) // fails if the program has ended
-}
-
 // End sends a signal, and waits until the program has ended. It kills the program after a minute.
 func (p *Process) End(s syscall.Signal) {
-	p.Signal(s)
+	_ = p.cmd.Process.Signal(s) // fails if the program has ended
 	select {
 	case <-p.ended:
 	case <-time.After(stopTimeout):
-		p.Signal(syscall.SIGKILL)
+		_ = p.cmd.Process.Kill()
 		<-p.ended
 	}
 }
@@ -119,21 +107,18 @@ func (p *Process) Stop() error {
 	return nil
 }
 
-// AwaitReady waits until an HTTP GET of the URL is answered with 200.
+// AwaitReady waits until an HTTP GET of the URL is answered with 200 and a text.
 func (p *Process) AwaitReady(url string) error {
-	err := Await(context.Background(), readyTimeout, 100*time.Millisecond, p.name(), func(ctx context.Context) (bool, error) {
+	return p.Await(p.name(), func() bool { return Get(url) != "" })
+}
+
+// Await waits for a condition while the program runs. An error has the end of its log.
+func (p *Process) Await(what string, holds func() bool) error {
+	err := Await(context.Background(), readyTimeout, 100*time.Millisecond, what, func(context.Context) (bool, error) {
 		if !p.Running() {
 			return false, errors.New("it has ended")
 		}
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
-		if err != nil {
-			return false, err
-		}
-		response, err := http.DefaultClient.Do(request)
-		if err != nil {
-			return false, nil //nolint:nilerr // it does not listen yet
-		}
-		return response.StatusCode == http.StatusOK, response.Body.Close()
+		return holds(), nil
 	})
 	if err != nil {
 		log := p.Log()

@@ -8,7 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -29,7 +29,6 @@ func TestProcess_StopEndsItWithSIGTERM(t *testing.T) {
 	p := shell(t, `trap 'echo end >&2; exit 3' TERM; echo begin; while :; do sleep 0.01; done`)
 	require.Eventually(t, func() bool { return p.Log() == "begin\n" }, time.Minute, time.Millisecond)
 	require.True(t, p.Running())
-	require.False(t, p.Stopped())
 	require.NoError(t, p.Stop())
 	require.False(t, p.Running())
 	require.Equal(t, "begin\nend\n", p.Log())
@@ -42,12 +41,13 @@ func TestAwaitReady(t *testing.T) {
 		if answers++; answers < 3 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
+		fmt.Fprint(w, "text")
 	}))
 	defer server.Close()
 	require.NoError(t, shell(t, "sleep 60").AwaitReady(server.URL))
 	require.Equal(t, 3, answers)
 
-	err := shell(t, "echo no such flag; exit 1").AwaitReady("http://127.0.0.1:1")
+	err := shell(t, "echo no such flag; exit 1").AwaitReady("http://" + FreeAddress())
 	require.ErrorContains(t, err, "sh: it has ended: no such flag")
 }
 
@@ -77,24 +77,12 @@ func startAndKill(t *testing.T, start func() string) (argument string) {
 	line, err := bufio.NewReader(out).ReadString('\n')
 	require.NoError(t, err)
 	argument = strings.TrimSpace(line)
-	require.Eventually(t, func() bool { return runs(t, argument) }, time.Minute, 10*time.Millisecond) // exec sets the arguments last
+	runs := func() bool { return exec.Command("pgrep", "--full", regexp.QuoteMeta(argument)+"( |$)").Run() == nil }
+	require.Eventually(t, runs, time.Minute, 10*time.Millisecond) // exec sets the arguments last
 	require.NoError(t, starter.Process.Kill())
-	require.Eventually(t, func() bool { return !runs(t, argument) }, time.Minute, 10*time.Millisecond, "the program still runs")
+	require.Eventually(t, func() bool { return !runs() }, time.Minute, 10*time.Millisecond, "the program still runs")
 	require.Error(t, starter.Wait())
 	return argument
-}
-
-// runs reports whether a process has that argument.
-func runs(t *testing.T, argument string) bool {
-	t.Helper()
-	files, err := filepath.Glob("/proc/[0-9]*/cmdline")
-	require.NoError(t, err)
-	for _, file := range files {
-		if arguments, err := os.ReadFile(file); err == nil && strings.Contains("\x00"+string(arguments), "\x00"+argument+"\x00") {
-			return true
-		}
-	}
-	return false
 }
 
 func TestCleanup_StopsInReverseOrder(t *testing.T) {

@@ -1,63 +1,40 @@
 package systemdnode
 
 import (
-	"crypto/sha256"
-	"errors"
-	"fmt"
-	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
+	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
-// packageDir returns the directory of start.sh.
-func packageDir() string {
-	return filepath.Join(controlplane.Root(), "test", "framework", "systemdnode")
+// WriteFiles writes files below root, with their directories. Those in etc are not executable.
+func WriteFiles(t testing.TB, root string, files map[string]string) {
+	t.Helper()
+	for name, content := range files {
+		path, mode := filepath.Join(root, name), os.FileMode(0o755)
+		if strings.HasPrefix(name, "etc/") {
+			mode = 0o644
+		}
+		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+		require.NoError(t, os.WriteFile(path, []byte(content), mode))
+	}
 }
 
-// Files returns the state of every file below these directories of the node: its mode, and its hash
-// or link target.
+// Files returns the state of every file below these directories of the node: its mode, and its
+// checksum or link target.
 func (n *Node) Files(dirs ...string) map[string]string {
 	n.t.Helper()
+	const script = `find "$@" -printf '%M ->%l %p\n'; find "$@" -type f -exec cksum {} +`
+	out, _ := n.Enter(append([]string{"sh", "-c", script, "sh"}, dirs...)...).Output() // an uninstallation may delete files meanwhile
 	found := map[string]string{}
-	for _, dir := range dirs {
-		require.NoError(n.t, describeTree(found, n.Root(), dir))
+	for _, line := range regexp.MustCompile(`(?m)^(\S+ .*? )(/.*)$`).FindAllStringSubmatch(string(out), -1) {
+		found[line[2]] += line[1]
 	}
+	require.Subset(n.t, slices.Collect(maps.Keys(found)), dirs)
 	return found
-}
-
-// describeTree adds the state of every file below dir, a directory within root. It omits files that
-// are deleted meanwhile, because tests call it while an uninstallation is running.
-func describeTree(found map[string]string, root, dir string) error {
-	return filepath.WalkDir(filepath.Join(root, dir), func(path string, entry fs.DirEntry, err error) error {
-		var state string
-		if err == nil {
-			state, err = describe(path, entry)
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		found[strings.TrimPrefix(path, filepath.Clean(root))] = state
-		return err
-	})
-}
-
-func describe(path string, entry fs.DirEntry) (string, error) {
-	info, err := entry.Info()
-	if err != nil {
-		return "", err
-	}
-	switch {
-	case info.Mode().IsRegular():
-		content, err := os.ReadFile(path)
-		return fmt.Sprintf("%s %x", info.Mode(), sha256.Sum256(content)), err
-	case info.Mode()&fs.ModeSymlink != 0:
-		target, err := os.Readlink(path)
-		return "-> " + target, err
-	}
-	return info.Mode().String(), nil
 }

@@ -38,31 +38,21 @@ func image(t testing.TB) string {
 		return dir
 	}
 	need(t, "debootstrap", "debootstrap")
-	require.NoError(t, bootstrap(dir+".new"))
+	bootstrap(t, dir+".new")
 	require.NoError(t, os.Rename(dir+".new", dir))
 	return dir
 }
 
-func bootstrap(dir string) error {
-	if err := os.RemoveAll(dir); err != nil { // left by a run that was killed
-		return err
-	}
+func bootstrap(t testing.TB, dir string) {
+	require.NoError(t, os.RemoveAll(dir)) // left by a run that was killed
 	out, err := exec.Command("debootstrap", "--variant=minbase", "--include="+packages, suite, dir).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("debootstrap (it needs a Debian mirror): %w: %s", err, out)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "etc/machine-id"), nil, 0o644); err != nil { // each node gets its own at boot
-		return err
-	}
-	if err := os.Remove(filepath.Join(dir, "etc/hostname")); err != nil { // contains the name of this machine
-		return err
-	}
+	require.NoError(t, err, "debootstrap needs a Debian mirror: %s", out)
+	WriteFiles(t, dir, map[string]string{"etc/machine-id": ""})       // each node gets its own at boot
+	require.NoError(t, os.Remove(filepath.Join(dir, "etc/hostname"))) // contains the name of this machine
 	for _, unit := range strings.Fields(masked) {
-		if err := os.Symlink("/dev/null", filepath.Join(dir, "etc/systemd/system", unit)); err != nil && !os.IsExist(err) {
-			return err
-		}
+		err := os.Symlink("/dev/null", filepath.Join(dir, "etc/systemd/system", unit))
+		require.True(t, err == nil || os.IsExist(err), "%v", err)
 	}
-	return nil
 }
 
 // lock waits until no other process creates the image, and returns a function that releases the

@@ -1,7 +1,6 @@
 package systemdnode
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -17,12 +16,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/agent/proctest"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 )
 
 const (
-	waitTimeout = 2 * time.Minute
-	poll        = 50 * time.Millisecond
 	// powerOffTimeout is the time for a clean shutdown. After that, the node is killed.
 	powerOffTimeout = 30 * time.Second
 	// powerOff is the signal that makes systemd power off: SIGRTMIN+4.
@@ -35,7 +33,7 @@ type Options struct {
 	Name string
 	// Furnish writes files to root before the boot. root is an empty directory that is mounted over
 	// the image.
-	Furnish func(root string) error
+	Furnish func(root string)
 	// CgroupV1 boots with the cgroup v1 hierarchies of this machine, if any, instead of cgroup v2.
 	CgroupV1 bool
 	// SSH starts an SSH server, unless it is nil.
@@ -70,10 +68,10 @@ func Boot(t testing.TB, o Options) *Node {
 		require.NoError(t, os.Mkdir(filepath.Join(n.layer, dir), 0o755))
 	}
 	if o.Furnish != nil {
-		require.NoError(t, o.Furnish(filepath.Join(n.layer, "upper")))
+		o.Furnish(filepath.Join(n.layer, "upper"))
 	}
 	if o.SSH != nil {
-		require.NoError(t, o.SSH.furnish(filepath.Join(n.layer, "upper")))
+		WriteFiles(t, filepath.Join(n.layer, "upper"), o.SSH.files())
 	}
 	t.Cleanup(n.Stop)
 	n.Start()
@@ -86,8 +84,8 @@ func (n *Node) Start() {
 	var err error
 	n.nspawn, err = process.Start(command(n.options, n.lower, n.layer))
 	require.NoError(n.t, err)
-	n.await("PID 1 of the node", func() bool { n.leader = n.findLeader(); return n.leader != 0 })
-	n.await("the boot of the node", n.up)
+	require.NoError(n.t, n.nspawn.Await("PID 1 of the node", func() bool { n.leader = n.findLeader(); return n.leader != 0 }))
+	require.NoError(n.t, n.nspawn.Await("the boot of the node", n.up))
 }
 
 // command returns start.sh, which executes systemd-nspawn. A mount namespace of its own removes all
@@ -98,7 +96,7 @@ func command(o Options, lower, layer string) *exec.Cmd {
 		"--timezone=off", "--console=pipe"}
 	cmd := exec.Command("unshare", append([]string{"--mount", "--propagation=slave", "--pid", "--kill-child", "--mount-proc",
 		"./start.sh", lower, layer}, append(args, o.Args...)...)...)
-	cmd.Dir = packageDir()
+	cmd.Dir = filepath.Join(controlplane.Root(), "test", "framework", "systemdnode")
 	unified := "1"
 	if o.CgroupV1 {
 		unified = "0"
@@ -145,12 +143,7 @@ func (n *Node) RunTest(name string) string {
 }
 
 // MachineID returns the machine id of the node.
-func (n *Node) MachineID() string {
-	n.t.Helper()
-	text, err := os.ReadFile(n.Path("/etc/machine-id"))
-	require.NoError(n.t, err)
-	return strings.TrimSpace(string(text))
-}
+func (n *Node) MachineID() string { return n.Run("cat", "/etc/machine-id") }
 
 // Stop powers the node off and removes its cgroups. It can be called again. The disk is kept until
 // the test ends.
@@ -170,17 +163,6 @@ func (n *Node) Stop() {
 	n.leader = 0
 	own := "*/" + n.cgroup()
 	_ = exec.Command("find", "/sys/fs/cgroup", "-type", "d", "(", "-path", own, "-o", "-path", own+"/*", ")", "-delete").Run()
-}
-
-func (n *Node) await(what string, done func() bool) {
-	n.t.Helper()
-	err := process.Await(context.Background(), waitTimeout, poll, what, func(context.Context) (bool, error) {
-		if !n.nspawn.Running() {
-			return false, errors.New("systemd-nspawn has ended")
-		}
-		return done(), nil
-	})
-	require.NoError(n.t, err, "%s", n.nspawn.Log())
 }
 
 // findLeader returns the child of systemd-nspawn that is PID 1 of a namespace, once it has executed

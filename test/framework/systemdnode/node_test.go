@@ -2,16 +2,13 @@ package systemdnode
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -21,12 +18,7 @@ import (
 )
 
 func TestNode_RunsSystemdAndLeavesNoFiles(t *testing.T) {
-	n := Boot(t, Options{Name: "ws-1", Furnish: func(root string) error {
-		if err := os.MkdirAll(filepath.Join(root, "etc"), 0o755); err != nil {
-			return err
-		}
-		return os.WriteFile(filepath.Join(root, "etc/furnished"), []byte("yes"), 0o644)
-	}})
+	n := Boot(t, Options{Name: "ws-1", Furnish: func(root string) { WriteFiles(t, root, map[string]string{"etc/furnished": "yes"}) }})
 	require.Equal(t, "systemd", n.Run("cat", "/proc/1/comm"))
 	require.Equal(t, "ws-1", n.Run("uname", "-n"))
 	require.Regexp(t, "^[0-9a-f]{32}$", n.MachineID())
@@ -38,6 +30,8 @@ func TestNode_RunsSystemdAndLeavesNoFiles(t *testing.T) {
 	require.Contains(t, after, "/etc/written")
 	delete(after, "/etc/written")
 	require.Equal(t, before, after)
+	n.Run("sed", "-i", "s/yes/YES/", "/etc/furnished")
+	require.NotEqual(t, before["/etc/furnished"], n.Files("/etc")["/etc/furnished"])
 
 	leader := n.Leader()
 	n.Stop()
@@ -52,35 +46,32 @@ func TestNode_RunsSystemdAndLeavesNoFiles(t *testing.T) {
 func TestNode_KeepsItsDiskAndCanSleep(t *testing.T) {
 	server := NewSSH(t)
 	n := Boot(t, Options{Name: "ws-1", SSH: server})
-	require.Equal(t, "SSH-2.0", banner(t, server))
+	awaitBanner(t, server, "SSH-2.0")
 	n.Run("touch", "/etc/written", "/run/written")
 	n.Stop()
-	require.Equal(t, "connection refused", banner(t, server))
+	awaitBanner(t, server, "connection refused")
 	n.Start()
-	require.Equal(t, "SSH-2.0", banner(t, server))
+	awaitBanner(t, server, "SSH-2.0")
 	n.Run("test", "-e", "/etc/written", "-a", "!", "-e", "/run/written")
 
 	n.Suspend()
-	require.Equal(t, "timeout", banner(t, server))
+	awaitBanner(t, server, "timeout")
 	n.Resume()
-	require.Equal(t, "SSH-2.0", banner(t, server))
+	awaitBanner(t, server, "SSH-2.0")
 }
 
-// banner returns the first line of an SSH server, or the error.
-func banner(t *testing.T, server *SSH) string {
+// awaitBanner waits until the first line of an SSH server, or the error of the connection, has a text.
+func awaitBanner(t *testing.T, server *SSH, want string) {
 	t.Helper()
-	connection, err := net.DialTimeout("tcp", "127.0.0.1:"+strconv.Itoa(server.Port), time.Second)
-	if errors.Is(err, syscall.ECONNREFUSED) {
-		return "connection refused"
-	}
-	if err != nil {
-		return "timeout"
-	}
-	defer func() { require.NoError(t, connection.Close()) }()
-	text := make([]byte, 7)
-	_, err = io.ReadFull(connection, text)
-	require.NoError(t, err)
-	return string(text)
+	require.Eventually(t, func() bool {
+		connection, err := net.DialTimeout("tcp", "127.0.0.1:"+strconv.Itoa(server.Port), time.Second)
+		if err != nil {
+			return strings.Contains(err.Error(), want)
+		}
+		defer connection.Close()
+		line, _ := bufio.NewReader(connection).ReadString('\n')
+		return strings.Contains(line, want)
+	}, time.Minute, time.Second, want)
 }
 
 func TestNode_EndsWithItsProcess(t *testing.T) {
@@ -101,6 +92,6 @@ func TestNode_EndsWithItsProcess(t *testing.T) {
 	require.DirExists(t, leader)
 
 	require.NoError(t, owner.Process.Kill())
-	require.Eventually(t, func() bool { _, err := os.Stat(leader); return os.IsNotExist(err) }, time.Minute, poll)
+	require.Eventually(t, func() bool { _, err := os.Stat(leader); return os.IsNotExist(err) }, time.Minute, 50*time.Millisecond)
 	require.Error(t, owner.Wait())
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/pem"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/ssh"
+
+	"5spot.finos.org/node-reclaim/test/framework/process"
 )
 
 // SSH is an SSH server on this machine's loopback interface. It accepts one key for every user of
@@ -28,38 +29,23 @@ type SSH struct {
 // NewSSH creates a key and finds a free port.
 func NewSSH(t testing.TB) *SSH {
 	t.Helper()
-	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, listener.Close())
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	require.NoError(t, err)
 	block, err := ssh.MarshalPrivateKey(private, "")
 	require.NoError(t, err)
 	key, err := ssh.NewPublicKey(public)
 	require.NoError(t, err)
-	return &SSH{Port: listener.Addr().(*net.TCPAddr).Port, Key: pem.EncodeToMemory(block), authorized: ssh.MarshalAuthorizedKey(key)}
+	return &SSH{Port: process.FreePort(), Key: pem.EncodeToMemory(block), authorized: ssh.MarshalAuthorizedKey(key)}
 }
 
-func (s *SSH) furnish(root string) error {
-	for path, content := range map[string]string{
+func (s *SSH) files() map[string]string {
+	return map[string]string{
 		"etc/ssh/test_keys": string(s.authorized),
 		"etc/ssh/test_config": fmt.Sprintf("ListenAddress 127.0.0.1:%d\nAuthorizedKeysFile /etc/ssh/test_keys\nStrictModes no\n"+
 			"PermitRootLogin yes\nPidFile none\nUseDNS no\n", s.Port),
-		"etc/systemd/system/test-ssh.service": "[Service]\nType=notify\nRuntimeDirectory=sshd\nExecStart=/usr/sbin/sshd -D -e -f /etc/ssh/test_config\n",
-	} {
-		file := filepath.Join(root, path)
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			return err
-		}
-		if err := os.WriteFile(file, []byte(content), 0o644); err != nil {
-			return err
-		}
+		"etc/systemd/system/test-ssh.service":              "[Service]\nType=notify\nRuntimeDirectory=sshd\nExecStart=/usr/sbin/sshd -D -e -f /etc/ssh/test_config\n",
+		"etc/systemd/system/multi-user.target.d/test.conf": "[Unit]\nWants=test-ssh.service\nAfter=test-ssh.service\n",
 	}
-	wants := filepath.Join(root, "etc/systemd/system/multi-user.target.wants")
-	if err := os.MkdirAll(wants, 0o755); err != nil {
-		return err
-	}
-	return os.Symlink("../test-ssh.service", filepath.Join(wants, "test-ssh.service"))
 }
 
 // dropTable returns the name of the packet filter table of a suspended node.
@@ -71,10 +57,8 @@ func (n *Node) Suspend() {
 	n.t.Helper()
 	need(n.t, "nft", "nftables")
 	n.t.Cleanup(n.Resume)
-	table := n.dropTable()
-	n.here("nft", "add", "table", "inet", table)
-	n.here("nft", "add chain inet "+table+" input { type filter hook input priority 0 ; }")
-	n.here("nft", "add", "rule", "inet", table, "input", "tcp", "dport", fmt.Sprint(n.options.SSH.Port), "drop")
+	out, err := exec.Command("nft", fmt.Sprintf("add table inet %s { chain input { type filter hook input priority 0; tcp dport %d drop; }; }", n.dropTable(), n.options.SSH.Port)).CombinedOutput()
+	require.NoError(n.t, err, "%s", out)
 	require.True(n.t, n.freeze(true), "this machine has no cgroup of version 2")
 }
 
@@ -83,12 +67,6 @@ func (n *Node) Resume() {
 	if n.freeze(false) {
 		_ = exec.Command("nft", "delete", "table", "inet", n.dropTable()).Run() // does not exist without Suspend
 	}
-}
-
-func (n *Node) here(command ...string) {
-	n.t.Helper()
-	out, err := exec.Command(command[0], command[1:]...).CombinedOutput()
-	require.NoError(n.t, err, "%v: %s", command, out)
 }
 
 // freeze stops or continues all processes of the node. It returns false without cgroup v2.

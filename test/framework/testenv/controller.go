@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -32,11 +33,12 @@ func ControllerMain() {
 // StartController starts the controller in a process of its own, which a test can kill. It uses no
 // Lease, because it would have to wait for that of a killed controller.
 func (l *Environment) StartController(kubeconfig []byte, flags ...string) (*process.Process, error) {
-	return l.StartControllerOf(os.Args[0], kubeconfig, flags...)
+	return l.StartControllerOf(os.Args[0], nil, kubeconfig, flags...)
 }
 
-// StartControllerOf is like StartController, with the program of another version.
-func (l *Environment) StartControllerOf(path string, kubeconfig []byte, flags ...string) (*process.Process, error) {
+// StartControllerOf is like StartController, with the program of another version and
+// further variables.
+func (l *Environment) StartControllerOf(path string, env []string, kubeconfig []byte, flags ...string) (*process.Process, error) {
 	file, err := os.CreateTemp(l.Management.File(""), "controller-*.kubeconfig")
 	if err != nil {
 		return nil, err
@@ -48,6 +50,6 @@ func (l *Environment) StartControllerOf(path string, kubeconfig []byte, flags ..
 	cmd := exec.Command(path, append([]string{
 		"--kubeconfig=" + file.Name(), "--health-address=0", "--metrics-address=0", "--leader-elect=false",
 	}, flags...)...)
-	cmd.Env = append(os.Environ(), asController+"=1")
+	cmd.Env = slices.Concat(os.Environ(), env, []string{asController + "=1"})
 	return process.Start(cmd)
 }

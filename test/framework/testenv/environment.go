@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -70,7 +71,7 @@ func Start(ctx context.Context, o Options) (_ *Environment, err error) {
 	}{
 		{"management control plane: etcd, kube-apiserver, CRDs of Cluster API, of the stand-in for k0smotron, and ours", l.startManagement},
 		{"child control plane: etcd, kube-apiserver with Node authorizer and NodeRestriction", func() error { return l.startChild(o.Workloads) }},
-		{"Cluster API core manager", l.startCAPI},
+		{"Cluster API core manager", func() error { return l.Started(l.Management.StartCAPI()) }},
 		{"stand-in for k0smotron, and the child's kubeconfig Secret", func() error { return l.startHosts(*o.Hosts) }},
 	}
 	if o.Hosts == nil {
@@ -104,11 +105,7 @@ func (l *Environment) startChild(workloads bool) (err error) {
 	if err != nil || !workloads {
 		return err
 	}
-	stop, err := l.Child.StartWorkloads()
-	if err == nil {
-		l.Add(stop)
-	}
-	return err
+	return l.Child.StartWorkloads(&l.Cleanup)
 }
 
 func (l *Environment) startControlPlane(o controlplane.Options) (*controlplane.ControlPlane, client.WithWatch, error) {
@@ -119,14 +116,6 @@ func (l *Environment) startControlPlane(o controlplane.Options) (*controlplane.C
 	l.Add(cp.Stop)
 	admin, err := client.NewWithWatch(cp.Config, client.Options{Scheme: scheme()})
 	return cp, admin, err
-}
-
-func (l *Environment) startCAPI() error {
-	capi, err := l.Management.StartCAPI()
-	if err == nil {
-		l.Add(capi.Stop)
-	}
-	return err
 }
 
 func (l *Environment) startHosts(options stubk0smotron.Options) error {
@@ -147,10 +136,6 @@ func (l *Environment) startHosts(options stubk0smotron.Options) error {
 
 func scheme() *runtime.Scheme {
 	s := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {
-		if err := add(s); err != nil {
-			panic(err) // only a duplicate registration fails
-		}
-	}
+	utilruntime.Must(errors.Join(clientgoscheme.AddToScheme(s), v1alpha1.AddToScheme(s)))
 	return s
 }

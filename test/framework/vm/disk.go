@@ -8,9 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/ssh"
 
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 )
 
 // booted is printed on the console when the SSH server has started.
@@ -39,57 +41,35 @@ func (v *VM) settings() map[string]string {
 }
 
 // createDisk copies the disk of the image, and adds files without mounting it.
-func (v *VM) createDisk() (err error) {
-	if v.image, err = run("", filepath.Join(controlplane.Root(), "test", "framework", "vm", "image.sh")); err != nil {
-		return err
-	}
-	if _, err := run("", "cp", "--sparse=always", filepath.Join(v.image, "disk"), v.dir.Join("disk")); err != nil {
-		return err
-	}
-	for name, content := range v.settings() {
-		file, mode := v.dir.Join("settings", name), fs.FileMode(0o644)
-		if strings.HasPrefix(name, "etc/ssh/") {
-			mode = 0o600
-		}
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			return err
-		}
-		if err := os.WriteFile(file, []byte(content), mode); err != nil {
-			return err
-		}
-	}
-	if err := v.add(v.options.Files); err != nil {
-		return err
-	}
-	return v.add(v.dir.Join("settings"))
+func (v *VM) createDisk() {
+	v.image = v.run("", filepath.Join(controlplane.Root(), "test", "framework", "vm", "image.sh"))
+	v.run("", "cp", "--sparse=always", filepath.Join(v.image, "disk"), v.dir.Join("disk"))
+	systemdnode.WriteFiles(v.t, v.dir.Join("settings"), v.settings())
+	require.NoError(v.t, os.Chmod(v.dir.Join("settings/etc/ssh/test_host"), 0o600))
+	v.add(v.options.Files)
+	v.add(v.dir.Join("settings"))
 }
 
-func (v *VM) add(dir string) error {
-	return fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
+func (v *VM) add(dir string) {
+	debugfs := func(script string) { v.run(script, "debugfs", "-w", "-f", "-", v.dir.Join("disk")) }
+	require.NoError(v.t, fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+		case !entry.IsDir():
+			debugfs(fmt.Sprintf("cd /%s\nrm %s\nwrite %q %[2]s\n", filepath.Dir(name), entry.Name(), filepath.Join(dir, name)))
+		case v.run("", "debugfs", "-R", "stat /"+name, v.dir.Join("disk")) == "": // otherwise mkdir would leave an unconnected inode
+			debugfs("mkdir /" + name + "\n")
 		}
-		script := fmt.Sprintf("cd /%s\nrm %s\nwrite %q %[2]s\n", filepath.Dir(name), entry.Name(), filepath.Join(dir, name))
-		if entry.IsDir() {
-			// mkdir of an existing directory would leave an unconnected inode.
-			if found, err := run("", "debugfs", "-R", "stat /"+name, v.dir.Join("disk")); err != nil || found != "" {
-				return err
-			}
-			script = "mkdir /" + name + "\n"
-		}
-		_, err = run(script, "debugfs", "-w", "-f", "-", v.dir.Join("disk"))
 		return err
-	})
+	}))
 }
 
 // run runs a program on this machine and returns its standard output.
-func run(input string, command ...string) (string, error) {
+func (v *VM) run(input string, command ...string) string {
 	var stderr strings.Builder
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Stdin, cmd.Stderr = strings.NewReader(input), &stderr
 	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("running %s: %w: %s", command[0], err, stderr.String())
-	}
-	return strings.TrimSpace(string(out)), nil
+	require.NoError(v.t, err, "%s: %s", cmd, &stderr)
+	return strings.TrimSpace(string(out))
 }

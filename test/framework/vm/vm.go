@@ -7,10 +7,7 @@
 package vm
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"net"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -27,7 +24,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/process"
 )
 
-// timeout limits a boot or a command.
+// timeout limits a shutdown or a command.
 const timeout = 15 * time.Minute
 
 // Options of a workstation.
@@ -77,7 +74,7 @@ func Boot(t testing.TB, o Options) *VM {
 		v.CutPower()
 		require.NoError(t, v.dir.Remove())
 	})
-	require.NoError(t, v.createDisk())
+	v.createDisk()
 	v.Start()
 	return v
 }
@@ -94,27 +91,13 @@ func (v *VM) Start() {
 		"-drive", "file="+v.dir.Join("disk")+",if=none,id=disk,format=raw,cache=unsafe", "-device", "nvme,drive=disk,serial=1",
 		"-nic", fmt.Sprintf("user,model=virtio,ipv6=off,hostfwd=tcp:127.0.0.1:%d-:22", v.options.SSHPort)))
 	require.NoError(v.t, err)
-	err = process.Await(context.Background(), timeout, time.Second, "the boot of the workstation", func(ctx context.Context) (bool, error) {
-		if !v.qemu.Running() {
-			return false, errors.New("QEMU has ended")
-		}
-		return strings.Contains(v.qemu.Log(), booted) && v.connect(ctx) == nil, nil
-	})
-	require.NoError(v.t, err)
+	require.NoError(v.t, v.qemu.Await("the boot of the workstation", func() bool { return strings.Contains(v.qemu.Log(), booted) && v.connect() == nil }))
 }
 
-func (v *VM) connect(ctx context.Context) error {
-	address := fmt.Sprintf("127.0.0.1:%d", v.options.SSHPort)
-	connection, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return err
-	}
-	handshake, channels, requests, err := ssh.NewClientConn(connection, address, &ssh.ClientConfig{
+func (v *VM) connect() (err error) {
+	v.client, err = ssh.Dial("tcp", fmt.Sprint("127.0.0.1:", v.options.SSHPort), &ssh.ClientConfig{
 		User: "root", Auth: []ssh.AuthMethod{ssh.PublicKeys(v.signer)}, HostKeyCallback: ssh.FixedHostKey(v.signer.PublicKey()),
 	})
-	if err == nil {
-		v.client = ssh.NewClient(handshake, channels, requests)
-	}
 	return err
 }
 

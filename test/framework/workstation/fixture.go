@@ -2,7 +2,6 @@ package workstation
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 
@@ -16,23 +15,6 @@ type Fixture struct {
 	// Agent is the path of the agent's binary. Owner is that of a program that the configuration
 	// matches, a copy of sleep.
 	Agent, Owner string
-}
-
-// Start starts a control plane, and creates a Fixture with a Node. Stop the control plane at the
-// end.
-func Start(ctx context.Context, owner string) (*Fixture, error) {
-	cp, err := controlplane.Start(controlplane.Options{})
-	if err != nil {
-		return nil, err
-	}
-	f, err := NewFixture(ctx, cp, owner)
-	if err == nil {
-		_, err = f.Register(ctx)
-	}
-	if err != nil {
-		return nil, errors.Join(err, cp.Stop())
-	}
-	return f, nil
 }
 
 // NewFixture creates a Fixture, whose files are removed with the control plane. owner is the name

@@ -2,6 +2,7 @@ package workstation
 
 import (
 	"context"
+	"io"
 	"net"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
@@ -45,22 +46,12 @@ func NewWebhook() (*Webhook, error) {
 // Called returns a channel that is closed when the API server has called the webhook.
 func (w *Webhook) Called() <-chan struct{} { return w.called }
 
-// accept keeps the connections open until the listener is closed.
+// accept keeps the first connection open. The others wait in the kernel's backlog.
 func (w *Webhook) accept() {
-	var open []net.Conn
-	defer func() {
-		for _, c := range open {
-			_ = c.Close()
-		}
-	}()
-	for {
-		c, err := w.listener.Accept()
-		if err != nil {
-			return
-		}
-		if open = append(open, c); len(open) == 1 {
-			close(w.called)
-		}
+	if connection, err := w.listener.Accept(); err == nil {
+		defer connection.Close()
+		close(w.called)
+		_, _ = io.Copy(io.Discard, connection)
 	}
 }
 
