@@ -131,7 +131,7 @@ func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Objec
 // +kubebuilder:rbac:groups=infrastructure.cluster.x-k8s.io,resources=remotemachines,verbs=get;create;patch;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create
 
-// Reconcile reconciles one ScheduledMachine. It never blocks to wait, but requeues.
+// Reconcile reconciles one ScheduledMachine. It waits only for Latest, and otherwise requeues.
 //
 // After a conflict it reads the object from the API server and retries at once. The watch that
 // feeds the cache may have stalled, and the owner of a workstation must not wait for it.

@@ -3,6 +3,7 @@ package integration
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -117,7 +118,7 @@ func (e *upgrade) run(t *testing.T, program string) {
 	kubeconfig := kubeconfigOf(t, shared.Management, testenv.ControllerUser)
 	var running process.Cleanup
 	running.Run(func(ctx context.Context) error {
-		for { // like a kubelet, because a leader exits if its API server pauses for seconds
+		for range 3 { // like a kubelet, because a leader exits if its API server pauses for seconds
 			p, err := shared.StartControllerOf(program, env, kubeconfig, append(container.Args, "--health-address=0", "--metrics-address=0", "--leader-elect")...)
 			if err != nil {
 				return err
@@ -130,7 +131,9 @@ func (e *upgrade) run(t *testing.T, program string) {
 			if !strings.Contains(p.Log(), "leader election lost") {
 				return fmt.Errorf("the controller has ended: %w", p.ExitError())
 			}
+			t.Log(program, "has lost its Lease")
 		}
+		return errors.New("the controller keeps losing its Lease")
 	})
 	e.stop = func() { require.NoError(t, running.Stop()) }
 	t.Cleanup(e.stop)

@@ -33,7 +33,8 @@ func (f fleet) burst() report.Section {
 		Title: "Many at once",
 		How: fmt.Sprintf("A tenth of every cluster's Nodes annotated at once, without pods. The time is measured from the first annotation until a watch "+
 			"reports that the DELETE of the Machine was accepted. For comparison, a loop deletes the same number of Nodes and Machines that have no "+
-			"ScheduledMachine, with the same number of concurrent requests: %d.", writers),
+			"ScheduledMachine, with the same number of concurrent requests: %d. Requests are counted until the phase is Disabled. One more "+
+			"follows a minute later, which copies the hold to an annotation.", writers),
 		Columns: []string{"first", "p50", "last", "annotated within", "n"},
 		Rows: []report.Row{row.Within("last ≤ 3 s", last <= 3*time.Second), peer, report.Row{
 			What:  "requests to the management API server for each removal",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
@@ -34,6 +35,9 @@ func (b bench) follow(c client.WithWatch, list client.ObjectList, n int, counts 
 	go func() {
 		defer close(arrivals)
 		for e := range watcher.ResultChan() {
+			if e.Type == watch.Error {
+				b.Log("the watch has ended:", apierrors.FromObject(e.Object))
+			}
 			if object, is := e.Object.(metav1.Object); is && len(seen) < n && !seen[object.GetUID()] && counts(e) {
 				seen[object.GetUID()] = true
 				arrivals <- time.Now()

@@ -22,7 +22,7 @@ import (
 
 const (
 	// readyTimeout is long because an emulated workstation may boot beside ten control planes.
-	readyTimeout = 15 * time.Minute
+	readyTimeout = 8 * time.Minute
 	stopTimeout  = time.Minute
 )
 

@@ -36,5 +36,6 @@ func (n *Node) Files(dirs ...string) map[string]string {
 		found[line[2]] += line[1]
 	}
 	require.Subset(n.t, slices.Collect(maps.Keys(found)), dirs)
+	require.Regexp(n.t, `(?m)^\d+ \d+ /`, string(out), "there is no checksum")
 	return found
 }
