@@ -38,7 +38,7 @@ func Root() string {
 func Build(ctx context.Context, path, source string) error {
 	const flags = "-ldflags=-s -w -X 5spot.finos.org/node-reclaim/internal/version.version=test"
 	// Unlike go build, go run keeps the linked program in the build cache.
-	build := exec.CommandContext(ctx, "go", "run", "-trimpath", flags, "-exec=cp", source, path)
+	build := exec.CommandContext(ctx, "go", "run", "-trimpath", flags, "-exec=install -D", source, path)
 	build.Dir, build.Env = Root(), append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("building %s: %w: %s", source, err, out)
