@@ -75,7 +75,9 @@ func (s *environment) survivesARollingUpdate() {
 func (s *environment) survivesAForcedDelete() {
 	before, pod := s.life(), s.pod()
 	s.kubectl("-n", reclaim.Namespace, "delete", "pod", pod, "--force", "--grace-period=0")
-	s.await("another pod is ready", func() bool { return s.pod() != pod && s.ready() })
+	s.await("another pod is ready", func() bool { return s.pod() != pod && s.pod() != "" && s.ready() })
+	// The status of the DaemonSet may still count the deleted pod.
+	s.kubectl("-n", reclaim.Namespace, "wait", "pod", s.pod(), "--for=condition=Ready", "--timeout="+waitTimeout.String())
 	require.Equal(s, before, s.life())
 }
 
