@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -245,23 +246,25 @@ func (s *environment) phaseIs(phase v1alpha1.Phase) func() bool {
 	return func() bool { return s.machine().Status.Phase == phase }
 }
 
-// ready reports whether the DaemonSet has a pod, and all its pods are current and ready.
+// ready reports whether the installer's pod is current and ready. The number of ready pods in the
+// status of the DaemonSet may still include a deleted one.
 func (s *environment) ready() bool {
 	set := &appsv1.DaemonSet{}
 	err := s.env.ChildAdmin.Get(s.Context(), client.ObjectKey{Namespace: reclaim.Namespace, Name: daemonSet}, set)
-	return err == nil && set.Generation == set.Status.ObservedGeneration && set.Status.UpdatedNumberScheduled == 1 && set.Status.NumberReady == 1
+	return err == nil && set.Generation == set.Status.ObservedGeneration && set.Status.UpdatedNumberScheduled == 1 &&
+		slices.ContainsFunc(s.pod().Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.Ready })
 }
 
-// pod returns the name of the installer's pod that is not being deleted.
-func (s *environment) pod() string {
+// pod returns the installer's pod that is not being deleted, or an empty one.
+func (s *environment) pod() corev1.Pod {
 	var pods corev1.PodList
 	require.NoError(s, s.env.ChildAdmin.List(context.Background(), &pods, client.InNamespace(reclaim.Namespace)))
 	for _, pod := range pods.Items {
 		if pod.DeletionTimestamp == nil {
-			return pod.Name
+			return pod
 		}
 	}
-	return ""
+	return corev1.Pod{}
 }
 
 // apply creates an object on the child cluster, and deletes it after the subtest.

@@ -73,24 +73,22 @@ func (s *environment) survivesARollingUpdate() {
 }
 
 func (s *environment) survivesAForcedDelete() {
-	before, pod := s.life(), s.pod()
+	before, pod := s.life(), s.pod().Name
 	s.kubectl("-n", reclaim.Namespace, "delete", "pod", pod, "--force", "--grace-period=0")
-	s.await("another pod is ready", func() bool { return s.pod() != pod && s.pod() != "" && s.ready() })
-	// The status of the DaemonSet may still count the deleted pod.
-	s.kubectl("-n", reclaim.Namespace, "wait", "pod", s.pod(), "--for=condition=Ready", "--timeout="+waitTimeout.String())
+	s.await("another pod is ready", func() bool { return s.pod().Name != pod && s.ready() })
 	require.Equal(s, before, s.life())
 }
 
 // Without a kubelet no container is stopped or started, but the running installer continues.
 func (s *environment) survivesADeadKubelet() {
-	before, pod := s.life(), s.pod()
+	before, pod := s.life(), s.pod().Name
 	s.onHost("pkill", "--signal", "STOP", "-x", "kubelet")
 	hash := s.agentState().ConfigHash
 	s.killIf("java")
 	s.await("the configuration follows all the same", func() bool { return s.agentState().ConfigHash != hash })
 	s.onHost("pkill", "--signal", "CONT", "-x", "kubelet")
 	s.await("the pod is ready again", s.ready)
-	require.Equal(s, pod, s.pod())
+	require.Equal(s, pod, s.pod().Name)
 	require.Equal(s, before, s.life())
 }
 

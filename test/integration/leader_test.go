@@ -1,6 +1,9 @@
 package integration
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"strings"
 	"syscall"
 	"testing"
@@ -15,30 +18,64 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
+// keepRunning restarts a controller that has lost its Lease, like a kubelet: a leader exits if its
+// API server pauses for seconds. stop sends the signal, and returns the last process.
+func keepRunning(t *testing.T, signal syscall.Signal, start func() (*process.Process, error)) (stop func() *process.Process) {
+	t.Helper()
+	var running process.Cleanup
+	var p *process.Process
+	running.Run(func(ctx context.Context) (err error) {
+		for range 3 {
+			if p, err = start(); err != nil {
+				return err
+			}
+			logOnFailure(t, p)
+			select {
+			case <-ctx.Done():
+				p.End(signal)
+				return nil
+			case <-p.Ended():
+			}
+			if !strings.Contains(p.Log(), "leader election lost") {
+				return fmt.Errorf("the controller has ended: %w", p.ExitError())
+			}
+			t.Log("the controller has lost its Lease")
+		}
+		return errors.New("the controller keeps losing its Lease")
+	})
+	stop = func() *process.Process { require.NoError(t, running.Stop()); return p }
+	t.Cleanup(func() { stop() })
+	return stop
+}
+
 // startReplica starts a controller with leader election, and waits until it has the metrics.
-func startReplica(t *testing.T, metrics ...string) *process.Process {
+func startReplica(t *testing.T, signal syscall.Signal, metrics ...string) (stop func() *process.Process) {
 	t.Helper()
 	address, health := process.FreeAddress(), process.FreeAddress()
-	p := startController(t, account, "--leader-elect", "--metrics-address="+address, "--health-address="+health)
-	require.NoError(t, p.AwaitReady("http://"+health+"/readyz"))
-	require.NoError(t, p.AwaitReady("http://"+health+"/healthz"))
+	stop = keepRunning(t, signal, func() (*process.Process, error) {
+		return launch(account, "--leader-elect", "--metrics-address="+address, "--health-address="+health)
+	})
+	for _, path := range []string{"/readyz", "/healthz"} {
+		require.Eventually(t, func() bool { return process.Get("http://"+health+path) != "" }, waitTimeout, poll, path)
+	}
 	for _, line := range metrics {
 		require.Eventually(t, func() bool { return strings.Contains(process.Get("http://"+address+"/metrics"), "\n"+line+"\n") }, waitTimeout, poll, line)
 	}
-	return p
+	return stop
 }
 
 func TestStandby_RemovesMachineWhileLeaderIsDead(t *testing.T) {
 	controlplane.Require(t)
 	l := shared
-	leader := startReplica(t, "fivespot_leader 1")
+	killLeader := startReplica(t, syscall.SIGKILL, "fivespot_leader 1")
 	sm := testenv.ScheduledMachine("leader-1", "127.0.6.1", "java")
 	active(t, l, sm)
-	standby := startReplica(t, `fivespot_child_clusters{state="connected"} 1`, "fivespot_leader 0")
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: controllerNamespace, Name: "5spot-controller"}}
 
-	leader.End(syscall.SIGKILL)
-	require.NoError(t, l.Admin.Patch(t.Context(), lease, mergePatch(`{"spec":{"leaseDurationSeconds":3600}}`)))
+	// The Lease is fixed before the standby starts, so that a slow machine cannot make it the leader.
+	killLeader()
+	require.NoError(t, l.Admin.Patch(t.Context(), lease, mergePatch(`{"spec":{"holderIdentity":"dead","leaseDurationSeconds":3600}}`)))
+	stopStandby := startReplica(t, syscall.SIGTERM, `fivespot_child_clusters{state="connected"} 1`, "fivespot_leader 0")
 	require.NoError(t, annotate(t, l, sm.Name, sm.Name, request...))
 	require.Eventually(t, func() bool { return childNode(t, l, sm.Name).UID == "" }, waitTimeout, poll, "the standby must not wait for the Lease")
 
@@ -46,8 +83,7 @@ func TestStandby_RemovesMachineWhileLeaderIsDead(t *testing.T) {
 	awaitRemoved(t, l, sm)
 	remove(t, l, sm) // requires a leader
 
-	standby.End(syscall.SIGTERM)
-	require.NoError(t, standby.ExitError())
+	require.NoError(t, stopStandby().ExitError())
 	require.NoError(t, l.Admin.Get(t.Context(), client.ObjectKeyFromObject(lease), lease))
 	require.Empty(t, *lease.Spec.HolderIdentity, "the next leader would have to wait until the Lease expires")
 }

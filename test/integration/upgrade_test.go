@@ -2,8 +2,6 @@ package integration
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -116,27 +114,10 @@ func (e *upgrade) run(t *testing.T, program string) {
 		env = append(env, variable.Name+"="+cmp.Or(variable.Value, deployment.Namespace))
 	}
 	kubeconfig := kubeconfigOf(t, shared.Management, testenv.ControllerUser)
-	var running process.Cleanup
-	running.Run(func(ctx context.Context) error {
-		for range 3 { // like a kubelet, because a leader exits if its API server pauses for seconds
-			p, err := shared.StartControllerOf(program, env, kubeconfig, append(container.Args, "--health-address=0", "--metrics-address=0", "--leader-elect")...)
-			if err != nil {
-				return err
-			}
-			logOnFailure(t, p)
-			context.AfterFunc(ctx, func() { p.End(syscall.SIGTERM) })
-			if <-p.Ended(); ctx.Err() != nil {
-				return nil
-			}
-			if !strings.Contains(p.Log(), "leader election lost") {
-				return fmt.Errorf("the controller has ended: %w", p.ExitError())
-			}
-			t.Log(program, "has lost its Lease")
-		}
-		return errors.New("the controller keeps losing its Lease")
+	stop := keepRunning(t, syscall.SIGTERM, func() (*process.Process, error) {
+		return shared.StartControllerOf(program, env, kubeconfig, append(container.Args, "--health-address=0", "--metrics-address=0", "--leader-elect")...)
 	})
-	e.stop = func() { require.NoError(t, running.Stop()) }
-	t.Cleanup(e.stop)
+	e.stop = func() { stop() }
 }
 
 // lend returns machines that are Active, with the agent of the first release armed on each: the
