@@ -101,34 +101,21 @@ func annotated(object client.Object, prefix string) bool {
 	return false
 }
 
-// clusterChanged reconciles all Machines. A Cluster that is deleted takes them with it.
+// clusterChanged reconciles all Machines.
 func (c *clusterAPI) clusterChanged() {
 	c.w.loop.After(50*time.Millisecond, func() {
-		deleting, left := c.deleting(), 0
 		for _, machine := range c.w.management.Tables.All(machineKind()) {
-			if machine.GetNamespace() != Namespace || text(machine.(*unstructured.Unstructured), "spec", "clusterName") != ClusterName {
-				continue
+			if machine.GetNamespace() == Namespace && text(machine.(*unstructured.Unstructured), "spec", "clusterName") == ClusterName {
+				c.wake(machine.GetName())
+				c.w.k0smotron.enqueue(machine.GetName())
 			}
-			left++
-			c.wake(machine.GetName())
-			c.w.k0smotron.enqueue(machine.GetName())
-			if deleting {
-				c.remove(machineKind(), machine.GetName())
-			}
-		}
-		if deleting && left == 0 {
-			c.w.management.Mutate(clusterKind(), managed(ClusterName), func(o client.Object) { controllerutil.RemoveFinalizer(o, "cluster.cluster.x-k8s.io") })
 		}
 	})
 }
 
-func (c *clusterAPI) deleting() bool {
-	return c.w.Cluster() != nil && c.w.Cluster().GetDeletionTimestamp() != nil
-}
-
 func (c *clusterAPI) machineChanged(change apiserver.Change) {
 	c.wake(change.Object().GetName())
-	if c.deleting() || change.Old != nil && annotated(change.Old, pausedAnnotation) {
+	if change.Old != nil && annotated(change.Old, pausedAnnotation) {
 		c.clusterChanged()
 	}
 }

@@ -29,7 +29,6 @@ type Defect string
 // What can be wrong with a host.
 const (
 	NoNetwork      Defect = "the network is down"
-	NoSSH          Defect = "the SSH port is silent"
 	NoLogin        Defect = "the SSH port answers, but the login fails"
 	NoAgentImage   Defect = "the agent's image cannot be pulled"
 	AgentDead      Defect = "the agent does not run"

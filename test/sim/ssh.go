@@ -18,7 +18,7 @@ import (
 
 // answers reports whether the host's SSH server does.
 func (h *Host) answers() bool {
-	return h != nil && h.On() && !h.has(NoNetwork) && !h.has(NoSSH) && time.Since(h.booted) >= 15*time.Second
+	return h != nil && h.On() && !h.has(NoNetwork) && time.Since(h.booted) >= 15*time.Second
 }
 
 // probe is how the controller checks whether a host's SSH server or kubelet answers. A silent host

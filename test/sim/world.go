@@ -123,7 +123,6 @@ func newWorld(t *testing.T, o Options) *World {
 	cluster.SetGroupVersionKind(capi.V1Beta2.ClusterKind())
 	cluster.SetNamespace(Namespace)
 	cluster.SetName(ClusterName)
-	cluster.SetFinalizers([]string{"cluster.cluster.x-k8s.io"})
 	require.NoError(t, w.Management.Create(t.Context(), cluster))
 	require.NoError(t, w.Child.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system"}}))
 	if o.Faults {
