@@ -23,8 +23,9 @@ func (d *demo) report(ctx context.Context, executed time.Time, w *watcher) error
 	if audit.Evictions > 0 || deleted < pods {
 		return fmt.Errorf("the audit log has %d evictions and %d pod deletes; 0 and %d were expected", audit.Evictions, deleted, pods)
 	}
-	fmt.Print("\nThe child's audit log has deletes of pods, and no eviction.\n\n")
-	if err := errors.Join(d.kubectl(ctx, "get", "sm", nodeName), d.kubectl(ctx, "get", "events", "--sort-by=.lastTimestamp",
+	fmt.Print("\nThe child's audit log has deletes of pods, and no eviction.\n" +
+		"READY means that a machine is where it should be: after a reclaim, out of its cluster.\n\n")
+	if err := errors.Join(d.kubectl(ctx, "get", "sm", nodeName), d.kubectl(ctx, "get", "events", "--sort-by=.eventTime",
 		"--field-selector=involvedObject.kind=ScheduledMachine", "-o=custom-columns=TYPE:.type,REASON:.reason,MESSAGE:.message")); err != nil {
 		return err
 	}
@@ -43,6 +44,7 @@ func (d *demo) timeline(executed time.Time, w *watcher) error {
 	if err := timeline.Write(os.Stdout, executed, steps); err != nil {
 		return err
 	}
+	fmt.Println(`"deleted": the API server has accepted the DELETE. "gone": the object no longer exists.`)
 	fmt.Println("\n" + d.sm.Status.Message)
 	if d.settings.svg == "" {
 		return nil
