@@ -47,12 +47,18 @@ func (b bench) execToAnnotated() report.Section {
 	s := report.Section{
 		Title: "From exec to annotated",
 		How: "The time is measured from the call that starts a process, including the fork, until a watch of the Node reports the request. Agent, API server and etcd are real. " +
-			fmt.Sprintf("For comparison, one PATCH of the same size with the same credential: after a pause of %s, like the agent's, and without a pause. ", pauseBetween) +
-			"The difference between these two is caused by the idle machine.",
+			fmt.Sprintf("For comparison, one PATCH of the three annotations with the same credential: after a pause of %s, like the agent's, and without a pause. ", pauseBetween) +
+			"The difference between these two is caused by the idle machine. The three take turns.",
 		Columns: []string{"p50", "p99", "max", "n"},
 	}
 	w := b.cluster()
-	annotated, alone, busy := b.annotate(w), b.patchAlone(w, pauseBetween), b.patchAlone(w, 0)
+	var annotated, alone, busy []time.Duration
+	for range rounds {
+		annotated = append(annotated, b.annotate(w)...)
+		alone = append(alone, b.patchAlone(w, pauseBetween)...)
+		busy = append(busy, b.patchAlone(w, 0)...)
+		b.OK(w.Clear(b.Ctx))
+	}
 	r := report.LatencyRow("agent, exec to annotated", annotated)
 	r.Budget = "p50 ≤ 1.5 × one PATCH alone, p99 ≤ 25 ms"
 	r.Missed = report.Quantile(annotated, 0.5) > report.Quantile(alone, 0.5)*3/2 || report.Quantile(annotated, 0.99) > 25*time.Millisecond
@@ -61,8 +67,12 @@ func (b bench) execToAnnotated() report.Section {
 	return s
 }
 
-// pauseBetween lets all processes become idle, as before a real start of a program.
-const pauseBetween = 60 * time.Millisecond
+const (
+	// pauseBetween lets all processes become idle, as before a real start of a program.
+	pauseBetween = 60 * time.Millisecond
+	// The agent and its peer take turns, because the speed of a virtual machine changes within minutes.
+	rounds, perRound = 20, 50
+)
 
 // annotate starts the owner's program repeatedly, and returns the time until each request.
 func (b bench) annotate(w *workstation.Fixture) []time.Duration {
@@ -71,7 +81,7 @@ func (b bench) annotate(w *workstation.Fixture) []time.Duration {
 	events, err := w.Admin.Watch(b.Ctx, &corev1.NodeList{}, client.MatchingFields{"metadata.name": w.Name})
 	b.OK(err)
 	defer events.Stop()
-	return b.Repeat(1000, func() time.Duration {
+	return b.Repeat(perRound, func() time.Duration {
 		b.OK(errors.Join(w.Clear(b.Ctx), w.Await(b.Ctx, "armed")))
 		b.Wait(pauseBetween) // the agent reads all processes after arming
 		drop(events.ResultChan())
@@ -90,7 +100,7 @@ func (b bench) annotate(w *workstation.Fixture) []time.Duration {
 func (b bench) patchAlone(w *workstation.Fixture, pause time.Duration) []time.Duration {
 	kubelet, err := client.New(w.Kubelet, client.Options{})
 	b.OK(err)
-	return b.Repeat(1000, func() time.Duration {
+	return b.Repeat(perRound, func() time.Duration {
 		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true",%q:%q,%q:%q}}}`, reclaim.AnnotationRequested,
 			reclaim.AnnotationReason, reclaim.ProcessMatch(needle), reclaim.AnnotationRequestedAt, time.Now().UTC().Format(time.RFC3339Nano))
 		time.Sleep(pause)

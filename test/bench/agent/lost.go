@@ -18,7 +18,7 @@ func (b bench) lostByLifetime() report.Section {
 	s := report.Section{
 		Title: "Lost, by lifetime",
 		How: "Matching processes that were not recognised. The lifetime is the argument of sleep; starting and ending the process takes additional time. " +
-			"2 processes at a time, on an otherwise idle machine.",
+			"2 processes at a time, on an otherwise idle machine. Above 500 starts a second, which the short ones can reach, events are read only every 2 ms.",
 		Columns: []string{"lost", "of", "share"},
 	}
 	for _, l := range []struct {
