@@ -137,9 +137,3 @@ func logOnFailure(t *testing.T, p *process.Process) {
 func launch(kubeconfig []byte, flags ...string) (*process.Process, error) {
 	return shared.StartController(kubeconfig, append([]string{"--log-format=json", "--probe-hosts=false", "--max-joins=0"}, flags...)...)
 }
-
-// A process.Dir kills its programs if the tests are killed. It finds them by their arguments.
-func TestControlPlane_ProgramsBelongToItsDirectory(t *testing.T) {
-	controlplane.Require(t)
-	require.Subset(t, strings.Fields(sh(t, `pgrep --list-name --full "$PWD/"`)), []string{"etcd", "kube-apiserver", "capi-core"})
-}

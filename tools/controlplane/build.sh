@@ -47,15 +47,22 @@ case $(minor_of "$requested") in
 esac
 assets=${KUBEBUILDER_ASSETS:-$(assets_of "$k8s")}
 
+# provided NAME reports whether a binary is usable. With controller-runtime before 0.25, Cluster API
+# cannot turn off its webhook server, which listens on all interfaces.
+provided() {
+  [[ -x $assets/$1 ]] || return
+  [[ $1 != capi-core || ! $(go version -m "$assets/$1" 2>&1) =~ controller-runtime.v0\.2[0-4]\. ]]
+}
+
 missing() {
   local b
-  for b in "${binaries[@]}" "${node_binaries[@]}"; do [[ -x $assets/$b ]] || printf '%s ' "$b"; done
+  for b in "${binaries[@]}" "${node_binaries[@]}"; do provided "$b" || printf '%s ' "$b"; done
   [[ -d $assets/capi-crds ]] || printf 'capi-crds '
 }
 
 # build MODULE-DIR PACKAGE NAME LDFLAGS [WRAPPER] builds a binary and renames it when it is complete.
 build() {
-  [[ -x $assets/$3 ]] && return
+  provided "$3" && return
   say "building $3 ($2) ..."
   local began=$SECONDS
   (cd "$here/$1" && CGO_ENABLED=0 GOFLAGS=-mod=readonly "${@:5}" go build -trimpath -ldflags "-s -w $4" -o "$assets/.$3.$$" "$2") ||
@@ -126,7 +133,7 @@ if [[ ${1:-} == where ]]; then
   exit
 fi
 if [[ -n $(missing) ]]; then
-  [[ -z ${KUBEBUILDER_ASSETS:-} ]] || die "KUBEBUILDER_ASSETS=$assets lacks: $(missing)"
+  [[ -z ${KUBEBUILDER_ASSETS:-} ]] || die "KUBEBUILDER_ASSETS=$assets lacks a current $(missing)(unset it to have that built)"
   mkdir -p "$assets"
   exec 9>"$cache/controlplane.lock"
   flock 9
