@@ -18,7 +18,7 @@ import (
 const (
 	tool = "tools/reclaim-on-match.sh"
 	// watcherTimeout is the timeout for the start of a watcher.
-	watcherTimeout = 20 * time.Second
+	watcherTimeout = time.Minute
 )
 
 // watcher is a running agent or shell tool. Its log has one line for each event.
