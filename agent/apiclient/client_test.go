@@ -56,7 +56,7 @@ func server(t *testing.T, handler http.HandlerFunc) *Client {
 
 // A write that waits for an admission webhook must succeed at the first attempt, because every
 // further one would wait as long.
-func TestCall_WaitsForASlowAnswer(t *testing.T) {
+func TestCase46_WriteWaitsForASlowAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var requests, checks atomic.Int64
 		c := server(t, func(w http.ResponseWriter, r *http.Request) {
@@ -75,7 +75,7 @@ func TestCall_WaitsForASlowAnswer(t *testing.T) {
 			}
 			_, _ = w.Write([]byte(`{}`))
 		})
-		require.NoError(t, c.Get(t.Context(), "/api/v1/nodes/ws-1", &struct{}{}))
+		require.NoError(t, c.Create(t.Context(), "/api/v1/nodes", &struct{}{}))
 		require.EqualValues(t, 1, requests.Load())
 	})
 }

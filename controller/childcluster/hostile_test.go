@@ -29,16 +29,17 @@ func floodedNode(name string) *corev1.Node {
 	}}}
 }
 
-// flood streams new Nodes without end.
-func flood(w http.ResponseWriter, r *http.Request) bool {
-	if !isWatch(r) {
+// flood streams 150 MB of Nodes, and then calls sent.
+func flood(w http.ResponseWriter, r *http.Request, sent func()) bool {
+	if !isWatch(r) || !strings.HasSuffix(r.URL.Path, "/nodes") {
 		return false
 	}
+	defer sent()
 	var frame bytes.Buffer
 	w.Header().Set("Content-Type", runtime.ContentTypeProtobuf+";stream=watch")
 	writeEvent(&recorder{&frame}, "ADDED", floodedNode("ws-00000000"))
 	name := bytes.Index(frame.Bytes(), []byte("ws-00000000"))
-	for i := 0; r.Context().Err() == nil; i++ {
+	for i := range 600 {
 		copy(frame.Bytes()[name:], fmt.Sprintf("ws-%08d", i))
 		if _, err := w.Write(frame.Bytes()); err != nil {
 			return true
@@ -54,9 +55,10 @@ func (*recorder) Header() http.Header { return http.Header{} }
 func (*recorder) WriteHeader(int)     {}
 func (*recorder) Flush()              {}
 
-// bigList responds to every request with a list of 64 MiB.
-func bigList(list []byte) func(http.ResponseWriter, *http.Request) bool {
-	return func(w http.ResponseWriter, r *http.Request) bool {
+// bigList responds to every request with a list of 64 MiB. It calls sent when the client has
+// refused the rest of one.
+func bigList(list []byte) func(http.ResponseWriter, *http.Request, func()) bool {
+	return func(w http.ResponseWriter, r *http.Request, sent func()) bool {
 		if isWatch(r) {
 			http.Error(w, "no watch", http.StatusBadRequest)
 			return true
@@ -65,7 +67,9 @@ func bigList(list []byte) func(http.ResponseWriter, *http.Request) bool {
 			return false
 		}
 		w.Header().Set("Content-Type", runtime.ContentTypeProtobuf)
-		_, _ = w.Write(list)
+		if _, err := w.Write(list); err != nil {
+			sent()
+		}
 		return true
 	}
 }
@@ -98,13 +102,13 @@ func TestHostileChild_DoesNotFillTheMemory(t *testing.T) {
 	}
 	list := encode(page)
 	require.Greater(t, len(list), 60<<20)
-	for name, answer := range map[string]func(http.ResponseWriter, *http.Request) bool{"stream": flood, "list": bigList(list)} {
+	for name, answer := range map[string]func(http.ResponseWriter, *http.Request, func()) bool{"stream": flood, "list": bigList(list)} {
 		t.Run(name, func(t *testing.T) {
 			server := newAPIServer(t)
 			f := newFixture(t, scheduled("ws-1", "child"), secretFor("child", server.kubeconfig(t)))
-			server.answer(answer)
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
+			server.answer(func(w http.ResponseWriter, r *http.Request) bool { return answer(w, r, cancel) })
 			grown := heapGrowth(func() {
 				_, err := f.Reconcile(ctx, ctrl.Request{NamespacedName: types.NamespacedName(keyOf("child"))})
 				require.NoError(t, err)

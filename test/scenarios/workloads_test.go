@@ -289,3 +289,19 @@ func TestVolume_StaysWithSilentNodeWithoutMachine(t *testing.T) {
 		d.w.Await("the host is clean", 7*time.Minute, d.Clean)
 	})
 }
+
+func TestVolume_DoesNotKeepSilentNodeWithoutMachineFromItsOwner(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.w.Allow(sim.RuleRecord, sim.RuleOneEvent) // the backup lacks the ScheduledMachine
+		d.w.Lent("known")
+		restore := d.w.BackUpManagement()
+		d.w.Lent(d.Name)
+		d.runJobPod("writer", claimedDisk)
+		d.Break(sim.NoNetwork)
+		restore()
+		d.w.Pass(10 * time.Minute)
+		require.True(t, drain.IsSilent(d.Node()) && drain.UsesVolumes(d.Node()))
+		d.request()
+		d.w.Await("the Node is gone", time.Second, d.nodeGone)
+	})
+}

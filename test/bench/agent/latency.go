@@ -48,7 +48,7 @@ func (b bench) execToAnnotated() report.Section {
 		Title: "From exec to annotated",
 		How: "The time is measured from the call that starts a process, including the fork, until a watch of the Node reports the request. Agent, API server and etcd are real. " +
 			fmt.Sprintf("For comparison, one PATCH of the three annotations with the same credential: after a pause of %s, like the agent's, and without a pause. ", pauseBetween) +
-			"The difference between these two is caused by the idle machine. The three take turns.",
+			"The difference between these two is caused by the idle machine. The three take turns, each turn with a new agent.",
 		Columns: []string{"p50", "p99", "max", "n"},
 	}
 	w := b.cluster()

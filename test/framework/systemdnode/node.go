@@ -22,7 +22,7 @@ import (
 
 const (
 	// powerOffTimeout is the time for a clean shutdown. After that, the node is killed.
-	powerOffTimeout = 30 * time.Second
+	powerOffTimeout = time.Minute
 	// powerOff is the signal that makes systemd power off: SIGRTMIN+4.
 	powerOff = syscall.Signal(34 + 4)
 )
