@@ -148,6 +148,9 @@ if [[ -n $(missing) ]]; then
   say "the first build takes some minutes; later ones reuse it"
   version="k8s.io/component-base/version"
   k8s_flags="-X $version.gitVersion=$k8s -X $version.gitMajor=1 -X $version.gitMinor=$(cut -d. -f2 <<<"$k8s")"
+  # The modules of Cluster API are downloaded while etcd compiles. Its build reports any error.
+  provided capi-core || GOFLAGS=-mod=readonly go list -C "$here/built" -deps sigs.k8s.io/cluster-api/core &>/dev/null &
+  trap wait EXIT
   build built go.etcd.io/etcd/server/v3 etcd "" "$here/../../hack/quick.sh"
   build . k8s.io/kubernetes/cmd/kube-apiserver kube-apiserver "$k8s_flags"
   build . k8s.io/kubernetes/cmd/kubectl kubectl "$k8s_flags"
