@@ -72,7 +72,7 @@ func TestStandby_RemovesMachineWhileLeaderIsDead(t *testing.T) {
 	active(t, l, sm)
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: controllerNamespace, Name: "5spot-controller"}}
 
-	// The Lease is fixed before the standby starts, so that a slow machine cannot make it the leader.
+	// The Lease is extended before the standby starts. Otherwise it could expire on a slow machine.
 	killLeader()
 	require.NoError(t, l.Admin.Patch(t.Context(), lease, mergePatch(`{"spec":{"holderIdentity":"dead","leaseDurationSeconds":3600}}`)))
 	stopStandby := startReplica(t, syscall.SIGTERM, `fivespot_child_clusters{state="connected"} 1`, "fivespot_leader 0")

@@ -218,14 +218,20 @@ func TestVolume_IsUnmountedDespiteRestartOfController(t *testing.T) {
 	})
 }
 
+// runWriterAfterBackup lends the machine after a backup, and runs a pod with a volume on it.
+func (d desk) runWriterAfterBackup() (restore func()) {
+	d.w.Lent("known")
+	restore = d.w.BackUpManagement()
+	d.w.Lent(d.Name)
+	d.runJobPod("writer", claimedDisk)
+	return restore
+}
+
 func TestVolume_IsUnmountedBeforeNodeWithoutMachineIsDeleted(t *testing.T) {
 	for _, requested := range []bool{true, false} {
 		withDesk(t, func(t *testing.T, d desk) {
 			d.w.Allow(sim.RuleRecord, sim.RuleOneEvent) // the backup lacks the ScheduledMachine
-			d.w.Lent("known")
-			restore := d.w.BackUpManagement()
-			d.w.Lent(d.Name)
-			d.runJobPod("writer", claimedDisk)
+			restore := d.runWriterAfterBackup()
 			restore()
 			d.w.Pass(15 * time.Second)
 			if requested {
@@ -278,10 +284,7 @@ func TestNodeWithoutMachine_IsUncordonedIfItGetsOne(t *testing.T) {
 
 func TestVolume_StaysWithSilentNodeWithoutMachine(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d desk) {
-		d.w.Lent("known")
-		restore := d.w.BackUpManagement()
-		d.w.Lent(d.Name)
-		d.runJobPod("writer", claimedDisk)
+		restore := d.runWriterAfterBackup()
 		d.Break(sim.NoNetwork)
 		restore()
 		d.w.Always("the writer keeps its volume", time.Hour, func() bool { return drain.UsesVolumes(d.Node()) })
@@ -290,13 +293,10 @@ func TestVolume_StaysWithSilentNodeWithoutMachine(t *testing.T) {
 	})
 }
 
-func TestVolume_DoesNotKeepSilentNodeWithoutMachineFromItsOwner(t *testing.T) {
+func TestReclaim_DeletesSilentNodeWithoutMachineDespiteVolume(t *testing.T) {
 	withDesk(t, func(t *testing.T, d desk) {
 		d.w.Allow(sim.RuleRecord, sim.RuleOneEvent) // the backup lacks the ScheduledMachine
-		d.w.Lent("known")
-		restore := d.w.BackUpManagement()
-		d.w.Lent(d.Name)
-		d.runJobPod("writer", claimedDisk)
+		restore := d.runWriterAfterBackup()
 		d.Break(sim.NoNetwork)
 		restore()
 		d.w.Pass(10 * time.Minute)
