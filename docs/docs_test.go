@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -21,27 +22,56 @@ import (
 func TestNames_HaveOneAnchor(t *testing.T) {
 	for page, names := range map[string][]string{
 		"on-call.md": slices.Concat(alerts(t),
-			constants(t, "../api/v1alpha1/reasons.go", "Reason"),
-			constants(t, "../api/v1alpha1/status_types.go", "Condition"),
-			constants(t, "../controller/emergency/refuse.go", ""),
-			constants(t, "../api/v1alpha1/recovery.go", "Reason"),
-			constants(t, "../api/v1alpha1/recovery.go", "Condition")),
-		"installer.md": constants(t, "../agent/installer/refusal.go", "Reason"),
+			constants(t, "../api/v1alpha1/*.go", "Reason"),
+			constants(t, "../api/v1alpha1/*.go", "Condition"),
+			constants(t, "../controller/emergency/refuse.go", "")),
+		"node-agent.md": constants(t, "../agent/installer/refusal.go", "Reason"),
 	} {
 		anchors := anchors(t, page)
 		for _, name := range names {
-			require.Equal(t, 1, anchors[strings.ToLower(name)], "anchors for %s in %s", name, page)
+			assert.Equal(t, 1, anchors[strings.ToLower(name)], "anchors for %s in %s", name, page)
 		}
 	}
 }
 
-// constants returns the values of the string constants of a Go file whose names have the prefix.
-func constants(t *testing.T, path, prefix string) []string {
+func TestReference_HasEveryFlagAndKey(t *testing.T) {
+	page := read(t, "reference.md")
+	const flag = `(?:[fF]lags|Flags\(\))\.\w+VarP?\(&[\w.]+, "([\w-]+)"`
+	for _, pattern := range []string{"../controller/manager/*.go", "../agent/cli/*.go"} {
+		var flags []string
+		for _, path := range sources(t, pattern) {
+			flags = append(flags, submatches(flag, read(t, path))...)
+		}
+		require.NotEmpty(t, flags, pattern)
+		for _, name := range flags {
+			assert.True(t, strings.Contains(page, "`--"+name+"`"), "reference.md lacks the flag --%s", name)
+		}
+	}
+	keys := submatches(`(?m)^5spot\.finos\.org/([a-z-]+)$`, strings.Join(constants(t, "../api/*/*.go", ""), "\n"))
+	require.NotEmpty(t, keys)
+	for _, key := range keys {
+		assert.True(t, strings.Contains(page, "`"+key+"`") || strings.Contains(page, "/"+key+"`"), "reference.md lacks 5spot.finos.org/%s", key)
+	}
+}
+
+// sources returns the files that match the patterns, without tests.
+func sources(t *testing.T, patterns ...string) (paths []string) {
 	t.Helper()
-	file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
-	require.NoError(t, err)
+	for _, pattern := range patterns {
+		matches, err := filepath.Glob(pattern)
+		require.NoError(t, err)
+		require.NotEmpty(t, matches, pattern)
+		paths = append(paths, matches...)
+	}
+	return slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") })
+}
+
+// constants returns the values of the string constants whose names have the prefix, in the Go files
+// that match the pattern.
+func constants(t *testing.T, pattern, prefix string) []string {
+	t.Helper()
 	var values []string
-	ast.Inspect(file, func(node ast.Node) bool {
+	collect := func(node ast.Node) bool {
 		spec, ok := node.(*ast.ValueSpec)
 		if !ok || !strings.HasPrefix(spec.Names[0].Name, prefix) {
 			return true
@@ -54,8 +84,13 @@ func constants(t *testing.T, path, prefix string) []string {
 			}
 		}
 		return true
-	})
-	require.NotEmpty(t, values, path)
+	}
+	for _, path := range sources(t, pattern) {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+		require.NoError(t, err)
+		ast.Inspect(file, collect)
+	}
+	require.NotEmpty(t, values, pattern)
 	return values
 }
 
@@ -70,12 +105,8 @@ func alerts(t *testing.T) []string {
 }
 
 func TestLinks_Resolve(t *testing.T) {
-	pages, err := filepath.Glob("*.md")
-	require.NoError(t, err)
-	more, err := filepath.Glob("../*.md")
-	require.NoError(t, err)
 	links := 0
-	for _, page := range append(pages, more...) {
+	for _, page := range sources(t, "*.md", "*/*.md", "../*.md", "../testdata/*.md", "../testdata/*/*.md") {
 		for _, link := range submatches(`\]\(([^) ]+)\)`, read(t, page)) {
 			if strings.Contains(link, "://") {
 				continue
@@ -93,6 +124,13 @@ func TestLinks_Resolve(t *testing.T) {
 		}
 	}
 	require.NotZero(t, links)
+}
+
+// Alerts, manifests and messages of released programs name these pages.
+func TestReleasedPages_Exist(t *testing.T) {
+	for _, page := range []string{"agent.md", "api.md", "node-agent.md", "on-call.md", "recovery.md", "schedules.md", "tutorial.md", "versions.md"} {
+		require.FileExists(t, page)
+	}
 }
 
 // anchors counts the anchors of a page: those of its headings, as GitHub derives them, and those in
