@@ -35,7 +35,7 @@ func TestNames_HaveOneAnchor(t *testing.T) {
 }
 
 func TestReference_HasEveryFlagAndKey(t *testing.T) {
-	page := read(t, "reference.md")
+	quoted := submatches("`(?:5spot.finos.org/)?([a-z-]+)`", read(t, "reference.md"))
 	const flag = `(?:[fF]lags|Flags\(\))\.\w+VarP?\(&[\w.]+, "([\w-]+)"`
 	for _, pattern := range []string{"../controller/manager/*.go", "../agent/cli/*.go"} {
 		var flags []string
@@ -44,13 +44,13 @@ func TestReference_HasEveryFlagAndKey(t *testing.T) {
 		}
 		require.NotEmpty(t, flags, pattern)
 		for _, name := range flags {
-			assert.True(t, strings.Contains(page, "`--"+name+"`"), "reference.md lacks the flag --%s", name)
+			assert.Contains(t, quoted, "--"+name, "reference.md lacks a flag")
 		}
 	}
 	keys := submatches(`(?m)^5spot\.finos\.org/([a-z-]+)$`, strings.Join(constants(t, "../api/*/*.go", ""), "\n"))
 	require.NotEmpty(t, keys)
 	for _, key := range keys {
-		assert.True(t, strings.Contains(page, "`"+key+"`") || strings.Contains(page, "/"+key+"`"), "reference.md lacks 5spot.finos.org/%s", key)
+		assert.Contains(t, quoted, key, "reference.md lacks an annotation, label or taint")
 	}
 }
 

@@ -26,7 +26,7 @@ type ShutdownStatus struct {
 }
 
 // ReclaimStatus is the record of one emergency removal that the Node requested. It is stored before
-// anything is deleted, so that the removal continues after a restart at any point. After the
+// the Node and the Machine are deleted, so that the removal continues after a restart. After the
 // removal it holds the machine out until it is released.
 type ReclaimStatus struct {
 	// id identifies this removal. It is the value to give the release annotation.

@@ -22,8 +22,8 @@ const (
 func (b bench) cpuPerExec() report.Section {
 	s := report.Section{
 		Title:   "Processor time per exec",
-		How:     fmt.Sprintf("At %d execs a second of processes that live for %s, one watcher after the other.", execsPerSecond, briefLife),
-		Columns: []string{"per exec", "execs", "rate reached"},
+		How:     fmt.Sprintf("At %d execs a second of processes that live for %s. The agent has names and substrings to match; forkstat and extrace read the same kernel events. They run one after the other.", execsPerSecond, briefLife),
+		Columns: []string{"processor time per exec", "execs in all", "execs a second"},
 	}
 	agent, per := b.watcherCost("agent, both lists", os.Args[0], "-agent")
 	agent.Budget, agent.Missed = report.US(execBudget), per > execBudget

@@ -27,8 +27,8 @@ func (b bench) idleCost() report.Section {
 	s := report.Section{
 		Title: "At rest",
 		How: "The agent is armed with process events on an idle machine. For comparison, a program only keeps its own Node in memory " +
-			"through client-go's typed client, as one would write it first.",
-		Columns: []string{"of one processor", "RSS", "program file"},
+			"through client-go's typed client.",
+		Columns: []string{"share of one processor", "RSS", "size of the binary"},
 	}
 	w := b.cluster()
 	file, err := os.Stat(w.Agent)

@@ -17,9 +17,9 @@ import (
 
 func (b bench) execToSeen() report.Section {
 	s := report.Section{
-		Title:   "From exec to seen",
+		Title:   "From exec to the match",
 		How:     "The time is measured from the call that starts a process, including the fork, to the match.",
-		Columns: []string{"p50", "p99", "max", "n"},
+		Columns: report.LatencyColumns(),
 	}
 	b.Part("events", func(b report.Bench) {
 		s.Rows = append(s.Rows, report.BudgetRow("proc connector", bench{b}.seen(false, 1000), 5*time.Millisecond, 25*time.Millisecond))
@@ -45,11 +45,11 @@ func (b bench) seen(poll bool, n int) []time.Duration {
 
 func (b bench) execToAnnotated() report.Section {
 	s := report.Section{
-		Title: "From exec to annotated",
+		Title: "From exec to the stored request",
 		How: "The time is measured from the call that starts a process, including the fork, until a watch of the Node reports the request. Agent, API server and etcd are real. " +
 			fmt.Sprintf("For comparison, one PATCH of the three annotations with the same credential: after a pause of %s, like the agent's, and without a pause. ", pauseBetween) +
 			"The difference between these two is caused by the idle machine. The three take turns, each turn with a new agent.",
-		Columns: []string{"p50", "p99", "max", "n"},
+		Columns: report.LatencyColumns(),
 	}
 	w := b.cluster()
 	var annotated, alone, busy []time.Duration

@@ -16,10 +16,10 @@ import (
 // of the Observer, which itself returns only the first match.
 func (b bench) lostByLifetime() report.Section {
 	s := report.Section{
-		Title: "Lost, by lifetime",
+		Title: "Short-lived processes that are missed",
 		How: "Matching processes that were not recognised. The lifetime is the argument of sleep; starting and ending the process takes additional time. " +
 			"2 processes at a time, on an otherwise idle machine. Above 500 starts a second, which the short ones can reach, events are read only every 2 ms.",
-		Columns: []string{"lost", "of", "share"},
+		Columns: []string{"missed", "started", "share missed"},
 	}
 	for _, l := range []struct {
 		seconds string

@@ -24,8 +24,8 @@ const (
 func (b bench) pollCost() report.Section {
 	s := report.Section{
 		Title:   "Processor time of a poll",
-		How:     "Both lists, nothing matches; mean of " + strconv.Itoa(pollRounds) + ".",
-		Columns: []string{"agent", "procfs used plainly", "two pgreps"},
+		How:     "One pass over all processes, with names and substrings of which none matches. Each figure is the mean of " + strconv.Itoa(pollRounds) + ".",
+		Columns: []string{"agent", "a plain loop with the procfs library", "one pgrep for each list"},
 	}
 	for _, n := range []int{300, 1000, 5000} {
 		costs := b.pollCosts(b.Scaled(n))

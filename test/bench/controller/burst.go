@@ -35,10 +35,10 @@ func (f fleet) burst() report.Section {
 			"reports that the DELETE of the Machine was accepted. For comparison, a loop deletes the same number of Nodes and Machines that have no "+
 			"ScheduledMachine, with the same number of concurrent requests: %d. Requests are counted until the phase is Disabled. One more "+
 			"follows a minute later, which copies the hold to an annotation.", writers),
-		Columns: []string{"first", "p50", "last", "annotated within", "n"},
+		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "machines"},
 		Rows: []report.Row{row.Within("last ≤ 3 s", last <= 3*time.Second), peer, report.Row{
 			What:  "requests to the management API server for each removal",
-			Cells: []string{"", fmt.Sprintf("%.1f", requests), "", fmt.Sprintf("%.0f conflicts", conflicts-conflictsBefore), fmt.Sprint(len(ours))},
+			Cells: []string{"", fmt.Sprintf("mean: %.1f requests; %.0f conflicts in all", requests, conflicts-conflictsBefore), "", "", fmt.Sprint(len(ours))},
 		}.Within("≤ 10", requests <= 10)},
 	}
 }

@@ -31,7 +31,7 @@ func endToEnd(parent report.Bench) report.Section {
 		How: fmt.Sprintf("One workstation with %d pods. Agent, controller, both API servers and Cluster API's core manager are real, k0smotron and the kubelet are simulated. "+
 			"The time is measured from the call that starts a process, including the fork, until a watch reports the deletion of the Node. For comparison, the "+
 			"same Machine is deleted without the controller. Cluster API does not drain it, and its infrastructure is deleted immediately.", podsPerNode),
-		Columns: []string{"p50", "p99", "max", "n"},
+		Columns: report.LatencyColumns(),
 		Rows: []report.Row{
 			report.BudgetRow("agent and controller", b.Repeat(20, d.startProgram), 50*time.Millisecond, 100*time.Millisecond),
 			report.LatencyRow("left to Cluster API alone", b.Repeat(5, d.deleteMachine)),

@@ -27,7 +27,7 @@ func (f fleet) fullNode() report.Section {
 		How: fmt.Sprintf("%d pods on the Node. The time is measured from the answer to the PATCH of the annotation until watches have reported the deletion "+
 			"timestamp of the last pod and the deletion of the Node. For comparison, on Nodes with the same pods: one list and %d concurrent DELETEs in a loop, and "+
 			"kubectl, which does not delete the Node.", podsPerNode, parallelDeletes),
-		Columns: []string{"p50", "p99", "max", "n"},
+		Columns: report.LatencyColumns(),
 		Rows: []report.Row{
 			report.BudgetRow("controller, a full Node", ours, 250*time.Millisecond, 500*time.Millisecond),
 			report.LatencyRow("bare parallel deletes", bare),
@@ -79,7 +79,7 @@ func (f fleet) fullNodes() report.Section {
 		Title: "Full Nodes at once",
 		How: fmt.Sprintf("%d Nodes of one child cluster with %d pods each, annotated at once. The time is measured from the first annotation until a watch "+
 			"reports the deletion of the Node. For comparison, a loop deletes the same number of Nodes with their pods.", n, podsPerNode),
-		Columns: []string{"p50", "p99", "max", "n"},
+		Columns: report.LatencyColumns(),
 		Rows: []report.Row{
 			report.LatencyRow("controller, full Nodes at once", took).Within("max ≤ 1 s", slices.Max(took) <= time.Second),
 			report.LatencyRow("bare deletes of full Nodes at once", f.removeAtOnce(bare, f.bareDeletes)),

@@ -24,7 +24,7 @@ func (f fleet) atRest() report.Section {
 		How: fmt.Sprintf("%d ScheduledMachines with their Machines and Nodes in %d child clusters, all in schedule. "+
 			"The child clusters are one real control plane behind %d proxies that each list their own Nodes. Every kubelet renews its lease every 10 s, every agent its state every 50 s. Each row is the mean of %d s.",
 			len(machines), clusters, clusters, f.Scaled(120)),
-		Columns: []string{"of one processor", "RSS"},
+		Columns: []string{"share of one processor", "RSS"},
 		Rows:    []report.Row{usual.Within("< 2 %, ≤ 150 MiB", within), busy},
 	}
 }

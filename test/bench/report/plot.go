@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Percentiles are the curves of a plot.
+// Percentiles are the one or two curves of a plot.
 type Percentiles []Curve
 
 // Curve is a curve with the percentiles of its durations.
@@ -16,14 +16,17 @@ type Curve struct {
 }
 
 // Markdown returns a Mermaid plot with the figures in its text. It ends at the 99th percentile,
-// because the maximum would flatten the curves.
+// because the maximum would flatten the curves. Mermaid draws no legend, so the text names the colours.
 func (p Percentiles) Markdown() string {
 	var names []string
-	for _, c := range p {
-		names = append(names, c.Name)
+	colours := []string{"blue", "orange"}
+	for i, c := range p {
+		names = append(names, colours[i]+": "+c.Name)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "\nMilliseconds by percentile; from above: %s.\n\n```mermaid\nxychart-beta\n  x-axis \"percentile\" [", strings.Join(names, ", "))
+	fmt.Fprintf(&b, "\nMilliseconds by percentile (%s).\n\n```mermaid\n", strings.Join(names, "; "))
+	fmt.Fprintf(&b, "---\nconfig: {themeVariables: {xyChart: {plotColorPalette: %q}}}\n---\n", strings.Join(colours, ","))
+	b.WriteString("xychart-beta\n  x-axis \"percentile\" [")
 	for i := 5; i <= 95; i += 5 {
 		fmt.Fprintf(&b, "%d, ", i)
 	}

@@ -16,6 +16,10 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/table"
 )
 
+// legend explains the terms that all pages use.
+const legend = "99 % of the samples take at most the time *p99*. A *budget* is the project's target; rows without one\n" +
+	"are for comparison. *RSS* is resident memory."
+
 // Section is a table with a title.
 type Section struct {
 	Title, How string
@@ -54,7 +58,7 @@ func (b Bench) Write(title string, parts map[string]func(Bench) Section, order .
 	for _, r := range rows {
 		excuses[r["what"]] = r["reason"]
 	}
-	page := "<!-- Written by `make bench-" + b.Name() + "`. -->\n# " + title + "\n\n" + b.describeMachine() + "\n"
+	page := "<!-- Written by `make bench-" + b.Name() + "`. -->\n# " + title + "\n\n" + b.describeMachine() + "\n\n" + legend + "\n"
 	sections := make([]Section, len(order))
 	for i, name := range order {
 		b.Part(name, func(b Bench) { sections[i] = parts[name](b) })
@@ -69,7 +73,7 @@ func (b Bench) Write(title string, parts map[string]func(Bench) Section, order .
 // markdown returns the section as a table, with the reasons for missed budgets below.
 func (s Section) markdown(excuses map[string]string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "## %s\n%s\n\n| | %s | budget |\n|---|%s---|\n", s.Title, s.How, strings.Join(s.Columns, " | "),
+	fmt.Fprintf(&b, "## %s\n%s\n\n| what is measured | %s | budget |\n|---|%s---|\n", s.Title, s.How, strings.Join(s.Columns, " | "),
 		strings.Repeat("---|", len(s.Columns)))
 	for _, r := range s.Rows {
 		budget := r.Budget
@@ -123,7 +127,10 @@ func Quantile(d []time.Duration, q float64) time.Duration {
 	return slices.Sorted(slices.Values(d))[max(rank, 1)-1]
 }
 
-// LatencyRow returns a row with the columns p50, p99, max and n.
+// LatencyColumns returns the column heads for LatencyRow.
+func LatencyColumns() []string { return []string{"median (p50)", "p99", "slowest", "samples"} }
+
+// LatencyRow returns a row with LatencyColumns.
 func LatencyRow(what string, all []time.Duration) Row {
 	return Row{What: what, Cells: []string{
 		MS(Quantile(all, 0.5)), MS(Quantile(all, 0.99)), MS(Quantile(all, 1)), fmt.Sprint(len(all)),

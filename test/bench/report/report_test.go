@@ -84,7 +84,7 @@ func TestWrite_WritesReportIfBudgetIsMissed(t *testing.T) {
 	require.EqualError(t, err, "Section: slower: 4 ms, budget ≤ 2 ms")
 	page, err := os.ReadFile(out)
 	require.NoError(t, err)
-	require.Contains(t, string(page), "## Section\nBy hand.\n\n| | p50 | budget |\n|---|---|---|\n| slow | 3 ms | ≤ 2 ms **missed** |\n")
+	require.Contains(t, string(page), "## Section\nBy hand.\n\n| what is measured | p50 | budget |\n|---|---|---|\n| slow | 3 ms | ≤ 2 ms **missed** |\n")
 	require.Contains(t, string(page), "\nBudget missed by \"slow\": the disk.\n")
 
 	b.only = "two"
