@@ -38,7 +38,10 @@ In: {{ range $i, $r := .SortedReferences }}{{ if $i }}, {{ end }}{{ markdownRend
 
 {{- define "bounds" }}
 {{- range .Validation }}{{ if not (or (contains "XValidation" .) (contains "Optional" .) (contains "Schemaless" .)) }}{{ replace ": {}" "" . | markdownRenderFieldDoc }}. {{ end }}{{ end }}
-{{- range $name, $values := .Markers }}{{ if contains "XValidation" $name }}{{ range $values }}{{ markdownRenderFieldDoc .Message }}. {{ end }}{{ end }}{{ end }}
+{{- /* The rules of a field's type are in the section of that type. */ -}}
+{{- $ofType := list }}
+{{- range $name, $values := .Type.Markers }}{{ if contains "XValidation" $name }}{{ range $values }}{{ $ofType = append $ofType .Message }}{{ end }}{{ end }}{{ end }}
+{{- range $name, $values := .Markers }}{{ if contains "XValidation" $name }}{{ range $values }}{{ if not (has .Message $ofType) }}{{ markdownRenderFieldDoc .Message }}. {{ end }}{{ end }}{{ end }}{{ end }}
 {{- end -}}
 
 {{- define "messages" }}
