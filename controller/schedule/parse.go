@@ -14,7 +14,7 @@ import (
 // time zones and cron lines. An error is one sentence with the field's path, the fault and an example.
 // A reference is closed until WithAnswer or WithSessions adds what its provider has.
 func Parse(spec v1alpha1.Schedule) (s Schedule, err error) {
-	if s.zone, err = parseZone("spec.schedule.timezone", spec.Timezone); err != nil {
+	if s.zone, err = ParseZone("spec.schedule.timezone", spec.Timezone); err != nil {
 		return Schedule{}, err
 	}
 	if s.windows, err = parseWindows(spec); err != nil {
@@ -29,9 +29,9 @@ func Parse(spec v1alpha1.Schedule) (s Schedule, err error) {
 	return s, nil
 }
 
-// parseZone accepts IANA names only. "Local" and similar names depend on the host, so a schedule could
+// ParseZone accepts IANA names only. "Local" and similar names depend on the host, so a schedule could
 // mean something else in the next pod, and the zones below right/ count leap seconds.
-func parseZone(field, name string) (*time.Location, error) {
+func ParseZone(field, name string) (*time.Location, error) {
 	name = strings.TrimSpace(name)
 	zone, err := time.LoadLocation(name)
 	foreign := name == "Local" || name == "localtime" || name == "posixrules" ||

@@ -46,7 +46,7 @@ const maxSessions = 100
 // WithSessions returns the schedule of a reference to a provider with that spec, in the provider's
 // time zone. A session without days or hours is never open. An error names the provider's field.
 func (s Schedule) WithSessions(spec Sessions) (_ Schedule, err error) {
-	if s.zone, err = parseZone("spec.timezone", spec.Timezone); err != nil {
+	if s.zone, err = ParseZone("spec.timezone", spec.Timezone); err != nil {
 		return Schedule{}, err
 	}
 	if spec.Enabled != nil && !*spec.Enabled {

@@ -62,16 +62,25 @@ func (s Schedule) nextTurn(t time.Time, want bool) (time.Time, bool) {
 func (s Schedule) first(t time.Time, want bool) (time.Time, bool) {
 	limit := s.searchEnd(t)
 	for t.Before(limit) {
-		end := limit
-		if _, change := t.In(s.zone).ZoneBounds(); !change.IsZero() && change.Before(limit) {
-			end = change
-		}
+		end := s.sameOffsetUntil(t, limit)
 		if at, ok := s.firstBefore(end, t, want); ok {
 			return at.UTC(), true
 		}
 		t = end
 	}
 	return time.Time{}, false
+}
+
+// sameOffsetUntil returns an instant after t, at most limit, until which the zone keeps its offset.
+func (s Schedule) sameOffsetUntil(t, limit time.Time) time.Time {
+	_, change := t.In(s.zone).ZoneBounds()
+	switch {
+	case change.IsZero():
+		return limit
+	case !change.After(t): // ZoneBounds takes a leap year for 365 days if a rule describes the zone
+		change = endOf(t, time.Hour)
+	}
+	return earlier(change, limit)
 }
 
 // searchEnd returns where a search from t can stop. A schedule without days of the month repeats
