@@ -5,6 +5,7 @@
 package hostprobe
 
 import (
+	"bufio"
 	"context"
 	"io"
 	"net"
@@ -24,26 +25,39 @@ const (
 	// AbandonDelay is how long the deletion of a Machine waits for its host.
 	AbandonDelay = 7 * 24 * time.Hour
 
+	// timeout limits connecting. It is short, because each host that is off blocks a worker for as long.
 	timeout = time.Second
-	banner  = "SSH-"
+	// greetingTimeout allows for a server that first waits 5 s for a name server.
+	greetingTimeout = 6 * time.Second
+	// noticeBytes limits the lines before the greeting.
+	noticeBytes = 16 << 10
+	greeting    = "SSH-"
 )
 
-// SSH reports whether an SSH server answers at the address within a second. It does not report why
-// there is no answer: tenants choose the address and could scan the network with it.
+// SSH reports whether the address accepts a connection within a second, and then greets as an SSH
+// server within six. It does not report why there is no answer: tenants choose the address and could
+// scan the network with it.
 func SSH(ctx context.Context, address string) bool {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
+	return err == nil && greets(ctx, conn)
+}
+
+// greets exchanges the greetings of RFC 4253, section 4.2, and closes the connection. Some proxies
+// wait for the client's greeting, and a server may send other lines before its own.
+func greets(ctx context.Context, conn net.Conn) bool {
+	ctx, cancel := context.WithTimeout(ctx, greetingTimeout)
 	defer cancel()
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return false
+	context.AfterFunc(ctx, func() { conn.Close() })
+	_, _ = io.WriteString(conn, greeting+"2.0-5spot_probe\r\n") // the server may have greeted and closed
+	lines := bufio.NewReader(io.LimitReader(conn, noticeBytes))
+	for {
+		if start, _ := lines.Peek(len(greeting)); string(start) == greeting {
+			return true
+		}
+		if _, err := lines.ReadString('\n'); err != nil {
+			return false
+		}
 	}
-	defer conn.Close()
-	if deadline, ok := ctx.Deadline(); ok {
-		_ = conn.SetReadDeadline(deadline) // a connection that takes no deadline is closed
-	}
-	got := make([]byte, len(banner))
-	_, err = io.ReadFull(conn, got)
-	return err == nil && string(got) == banner
 }
 
 // Hosts checks the hosts of ScheduledMachines.

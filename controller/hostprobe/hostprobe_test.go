@@ -1,8 +1,12 @@
 package hostprobe
 
 import (
+	"bufio"
+	"fmt"
 	"net"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -12,43 +16,51 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
-// serve starts a TCP server that sends text on each connection.
-func serve(t *testing.T, text string) string {
-	t.Helper()
+func TestSSH_NeedsAServer(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	t.Cleanup(func() { _ = listener.Close() })
 	go func() {
-		for {
-			conn, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			_, _ = conn.Write([]byte(text))
-			t.Cleanup(func() { _ = conn.Close() })
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			fmt.Fprint(conn, "SSH-2.0-OpenSSH_9.2\r\n")
+			conn.Close()
 		}
 	}()
-	return listener.Addr().String()
+	// On a busy machine, connecting can take more than a second.
+	require.Eventually(t, func() bool { return SSH(t.Context(), listener.Addr().String()) }, time.Minute, 10*time.Millisecond)
+	require.NoError(t, listener.Close())
+	require.False(t, SSH(t.Context(), listener.Addr().String()))
+	require.False(t, SSH(t.Context(), "no port"))
 }
 
-func TestSSH_NeedsBannerWithinASecond(t *testing.T) {
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, closed.Close())
+// Each of these servers waits for the client's greeting.
+func TestGreets_AcceptsWhatSSHClientsAccept(t *testing.T) {
+	const version = "SSH-2.0-OpenSSH_9.2\r\n"
 	for name, tt := range map[string]struct {
-		address string
-		answers bool
+		delay  time.Duration
+		text   string
+		greets bool
+		took   time.Duration
 	}{
-		"an SSH server":               {serve(t, "SSH-2.0-OpenSSH_9.2\r\n"), true},
-		"another server":              {serve(t, "HTTP/1.1 400 Bad Request\r\n"), false},
-		"a server that sends nothing": {serve(t, ""), false},
-		"a closed port":               {closed.Addr().String(), false},
-		"not an address":              {"nowhere", false},
+		"at once":           {0, version, true, 0},
+		"after 5 s":         {5 * time.Second, version, true, 5 * time.Second},
+		"after a notice":    {0, "Authorized use only\r\n\n" + version, true, 0},
+		"nothing":           {0, "", false, greetingTimeout},
+		"another server":    {0, "220 no SSH-2.0 here\r\n", false, greetingTimeout},
+		"an endless notice": {0, strings.Repeat("x\n", noticeBytes) + version, false, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			// On a busy machine, a banner can take more than a second.
-			require.Eventually(t, func() bool { return SSH(t.Context(), tt.address) == tt.answers }, time.Minute, time.Second)
+			synctest.Test(t, func(t *testing.T) {
+				client, server := net.Pipe()
+				go func() {
+					if line, _ := bufio.NewReader(server).ReadString('\n'); strings.HasPrefix(line, "SSH-2.0-") {
+						<-time.After(tt.delay)
+						fmt.Fprint(server, tt.text)
+					}
+				}()
+				start := time.Now()
+				require.Equal(t, tt.greets, greets(t.Context(), client))
+				require.Equal(t, tt.took, time.Since(start))
+			})
 		})
 	}
 }
