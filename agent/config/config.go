@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -66,7 +67,7 @@ func Read(path string, check func(reclaim.Config) error) (c reclaim.Config, warn
 }
 
 func read(path string, check func(reclaim.Config) error) (Snapshot, error) {
-	data, err := os.ReadFile(path)
+	data, err := readStart(path)
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("reading the configuration: %w", err)
 	}
@@ -75,6 +76,16 @@ func read(path string, check func(reclaim.Config) error) (Snapshot, error) {
 		c, warnings, err = reclaim.Load(path, data, check)
 	}
 	return Snapshot{Config: c, Present: true, Own: !bytes.HasPrefix(data, []byte(reclaim.ConfigHeader)), Warnings: warnings}, err
+}
+
+// readStart reads no more of a file than Load needs to find that it is too large.
+func readStart(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, reclaim.MaxFileBytes+1))
 }
 
 // Updates delivers the first snapshot soon after Run starts, and then each change.

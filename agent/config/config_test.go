@@ -74,6 +74,11 @@ func TestFile_SkipsWhatCheckRefusesUnlessNothingIsLeft(t *testing.T) {
 	require.Contains(t, f.log.String(), ":2: matches PID 1 (skipped)")
 }
 
+func TestRead_StopsAtTheLimit(t *testing.T) {
+	_, _, err := Read("/dev/zero", refuseInit)
+	require.ErrorContains(t, err, "/dev/zero: more than the limit")
+}
+
 func TestFile_ReportsWhoWroteTheListInForce(t *testing.T) {
 	f := New(filepath.Join(t.TempDir(), "reclaim.toml"), refuseInit, slog.New(slog.DiscardHandler))
 	own := func(text string) bool {

@@ -42,7 +42,7 @@ func Parse(file string, data []byte) (Config, error) {
 // file is only used in errors and warnings, which have the form file:line: key: cause; remedy.
 func Load(file string, data []byte, check func(Config) error) (c Config, warnings []string, err error) {
 	if len(data) > MaxFileBytes {
-		return Config{}, nil, fmt.Errorf("%s: %d bytes, more than the limit of %d; shorten the lists", file, len(data), MaxFileBytes)
+		return Config{}, nil, fmt.Errorf("%s: more than the limit of %d bytes; shorten the lists", file, MaxFileBytes)
 	}
 	if bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) {
 		return Config{}, nil, fmt.Errorf("%s:1: the file is UTF-16; save it as UTF-8", file)
