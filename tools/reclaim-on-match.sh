@@ -212,6 +212,8 @@ check_match_commands() {
   [[ $bare != */* ]] || fault="a command name has no '/'; give the last part of the path, or use match_argv_substrings"
   [[ ! $bare =~ $MACHINERY && $bare != systemd && $bare != init ]] || fault="always runs on a node, so it can't show that the owner is back; remove it"
   [[ $bare == "$entry" ]] || doubt='also matches without the quotes and blanks around it; remove them'
+  [[ $bare != *[*?]* && $bare != ^* ]] ||
+    doubt='is compared letter by letter, not as a pattern; give the whole name, or search the arguments for its fixed part'
   [[ $bare != *' -'* && ($bare != *' '* || ${#bare} -le $COMM_BYTES) ]] ||
     doubt='is compared with the name of a program, without arguments; for a command line, use match_argv_substrings'
   [[ $bare != *[,\;]* ]] || doubt='is one name, not a list; give each program an entry of its own'
@@ -219,6 +221,8 @@ check_match_commands() {
 
 check_match_argv_substrings() {
   [[ -n $entry ]] || fault='an empty string would match every process; remove it'
+  [[ $entry != *[*]* && $entry != ^* && $entry != [~]/* ]] ||
+    doubt='is searched for letter by letter, without expanding *, ^ and ~; give only the fixed part'
   [[ $entry != *[,\;]' '* ]] || doubt='is one text, not a list; give each program an entry of its own'
   [[ $bare == "$entry" ]] || doubt='is searched for with the quotes and blanks around it; remove them unless the arguments have them'
 }
@@ -408,7 +412,7 @@ runs() {
   local exe
   if [[ $2 != "${3:0:COMM_BYTES}" ]]; then
     [[ $script == */"$3" && $2 =~ ^$INTERPRETER$ ]]
-  elif [[ ${#3} -gt $COMM_BYTES && ${program##*/} != "$3" && ${script##*/} != "$3" ]]; then
+  elif [[ ${#3} -gt $COMM_BYTES && ${program##*/} != "$3" && ${program##*\\} != "$3" && ${script##*/} != "$3" ]]; then
     exe=$(readlink "/proc/$1/exe" 2>/dev/null)
     [[ ${exe% (deleted)} == */"$3" ]]
   fi

@@ -45,7 +45,7 @@ func (p Process) runs(name string) bool {
 func (p Process) runsAs(comm, name string) bool {
 	argv := withoutEnv(p.Argv)
 	if comm == cutComm(name) {
-		return len(name) <= commBytes || len(argv) > 0 && base(argv[0]) == name || base(script(argv)) == name ||
+		return len(name) <= commBytes || len(argv) > 0 && names(argv[0], name) || base(script(argv)) == name ||
 			base(strings.TrimSuffix(p.Exe, " (deleted)")) == name
 	}
 	path := script(argv)
@@ -57,6 +57,11 @@ func (p Process) runsAs(comm, name string) bool {
 func renamed(comm []byte) bool { return bytes.HasSuffix(comm, []byte("MainThread")) }
 
 func cutComm(name string) string { return name[:min(len(name), commBytes)] }
+
+// names reports whether name is the last part of a path, also of a Windows path as Wine shows it.
+func names(path, name string) bool {
+	return base(path) == name || path[strings.LastIndexByte(path, '\\')+1:] == name
+}
 
 func base(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 

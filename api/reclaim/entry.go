@@ -129,6 +129,8 @@ func doubtCommand(s string) string {
 		return "is one name, not a list; give each program an entry of its own"
 	case strings.Contains(bare, " -") || strings.Contains(bare, " ") && len(bare) > commBytes:
 		return "is compared with the name of a program, without arguments; for a command line, use " + keySubstrings
+	case strings.ContainsAny(bare, "*?") || strings.HasPrefix(bare, "^"):
+		return "is compared letter by letter, not as a pattern; give the whole name, or search the arguments for its fixed part"
 	case bare != s:
 		return "also matches without the quotes and blanks around it; remove them"
 	}
@@ -142,6 +144,8 @@ func doubtSubstring(s string) string {
 		return "is searched for with the quotes and blanks around it; remove them unless the arguments have them"
 	case strings.Contains(s, ", ") || strings.Contains(s, "; "):
 		return "is one text, not a list; give each program an entry of its own"
+	case strings.Contains(s, "*") || strings.HasPrefix(s, "^") || strings.HasPrefix(s, "~/"):
+		return "is searched for letter by letter, without expanding *, ^ and ~; give only the fixed part"
 	}
 	return ""
 }

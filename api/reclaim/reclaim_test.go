@@ -88,7 +88,7 @@ func TestParse_RefusesWithFileLineAndKey(t *testing.T) {
 		"interval string":    {"poll_interval_ms = '250'", "want a whole number"},
 		"interval huge":      {"poll_interval_ms = 99999999999999999999", "f.toml:1:"},
 		"not TOML":           {"match_commands = ['java'\npoll_interval_ms", "f.toml:2: not valid TOML"},
-		"too large":          {"match_commands = []\n#" + strings.Repeat("x", MaxFileBytes), "f.toml: 524309 bytes, more than the limit of 524288"},
+		"too large":          {"match_commands = []\n#" + strings.Repeat("x", MaxFileBytes), "f.toml: more than the limit of 524288"},
 		"key of many parts":  {"\n" + strings.Repeat("a.", 100_000) + "a = 1", "f.toml:2: unknown key \"a.a.a."},
 		"fault at the end":   {"match_commands = [\n" + strings.Repeat("'a',\n", 199) + strings.Repeat("#\n", 100_000) + "1]", "f.toml:100201: match_commands: every entry"},
 		"no-break space":     {"\npoll_interval_ms =\u00a0250", "f.toml:2: not valid TOML: a no-break space"},
@@ -120,7 +120,7 @@ func TestConfigFor_ReadsPastedEntriesAndSkipsBadOnes(t *testing.T) {
 	c := ConfigFor([]string{"java ", `"a" "b"`})
 	require.Equal(t, []string{"java"}, c.MatchCommands)
 	require.Equal(t, []string{"java ", `"a" "b"`}, c.MatchArgvSubstrings)
-	for _, entry := range []string{" /opt/idea/", "java, idea", "java;idea"} {
+	for _, entry := range []string{" /opt/idea/", "java, idea", "java;idea", "studio*", "idea?", "^java$", "/opt/*/idea", "~/bin/idea"} {
 		require.NotEmpty(t, Doubt(entry), "%q", entry)
 	}
 }

@@ -114,7 +114,7 @@ matches() {
     *)
       is_interpreter "${called:-$comm}" && case $script in */"$name") return ;; esac
       [ ${#comm} -eq 15 ] && [ "${name#"$comm"}" != "$name" ] || return 1
-      case $name in "${program##*/}" | "${script##*/}" | "${executable##*/}") ;; *) return 1 ;; esac
+      case $name in "${program##*/}" | "${program##*\\}" | "${script##*/}" | "${executable##*/}") ;; *) return 1 ;; esac
       ;;
   esac
 }
