@@ -46,16 +46,33 @@ spec:
                       daysOfWeek:
                         description: Days (mon) and ranges (mon-fri). Without any, it is never active.
                         type: array
-                        items: {type: string}
+                        maxItems: 48
+                        items:
+                          type: string
+                          maxLength: 128
+                          x-kubernetes-validations:
+                            - rule: (self + ',').matches(r'(?i)^([\s\pZ]*(mon|tue|wed|thu|fri|sat|sun)[\s\pZ]*(-[\s\pZ]*(mon|tue|wed|thu|fri|sat|sun)[\s\pZ]*)?,)+$')
+                              message: "daysOfWeek: days and ranges of days, for example mon-fri or sat,sun"
                       hoursOfDay:
                         description: Hours ("9") and ranges (9-17 ends at 18:00, 22-6 wraps). Without any, it is never active.
                         type: array
-                        items: {type: string}
+                        maxItems: 48
+                        items:
+                          type: string
+                          maxLength: 128
+                          x-kubernetes-validations:
+                            - rule: (self + ',').matches(r'^([\s\pZ]*([01]?[0-9]|2[0-3])[\s\pZ]*(-[\s\pZ]*([01]?[0-9]|2[0-3])[\s\pZ]*)?,)+$')
+                              message: "hoursOfDay: hours 0 to 23 and ranges, for example 9-17 or 22-6"
                 holidays:
                   description: Dates without sessions, for example 2026-12-25.
                   type: array
                   maxItems: 366
-                  items: {type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}(T00:00:00Z)?$"}
+                  items:
+                    type: string
+                    maxLength: 20
+                    x-kubernetes-validations:
+                      - rule: self.matches('^([0-9]{4}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?$')
+                        message: a date that exists, for example 2026-12-24
                 earlyCloses:
                   description: Dates on which closeHour is the last active hour.
                   type: array
@@ -64,5 +81,10 @@ spec:
                     type: object
                     required: [date, closeHour]
                     properties:
-                      date: {type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}(T00:00:00Z)?$"}
+                      date:
+                        type: string
+                        maxLength: 20
+                        x-kubernetes-validations:
+                          - rule: self.matches('^([0-9]{4}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?$')
+                            message: a date that exists, for example 2026-12-24
                       closeHour: {type: integer, minimum: 0, maximum: 23}

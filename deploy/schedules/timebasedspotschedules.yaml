@@ -42,11 +42,23 @@ spec:
                 daysOfWeek:
                   description: Days (mon) and ranges (mon-fri). Without any, it is never active.
                   type: array
-                  items: {type: string}
+                  maxItems: 48
+                  items:
+                    type: string
+                    maxLength: 128
+                    x-kubernetes-validations:
+                      - rule: (self + ',').matches(r'(?i)^([\s\pZ]*(mon|tue|wed|thu|fri|sat|sun)[\s\pZ]*(-[\s\pZ]*(mon|tue|wed|thu|fri|sat|sun)[\s\pZ]*)?,)+$')
+                        message: "daysOfWeek: days and ranges of days, for example mon-fri or sat,sun"
                 hoursOfDay:
                   description: Hours ("9") and ranges (9-17 ends at 18:00, 22-6 wraps). Without any, it is never active.
                   type: array
-                  items: {type: string}
+                  maxItems: 48
+                  items:
+                    type: string
+                    maxLength: 128
+                    x-kubernetes-validations:
+                      - rule: (self + ',').matches(r'^([\s\pZ]*([01]?[0-9]|2[0-3])[\s\pZ]*(-[\s\pZ]*([01]?[0-9]|2[0-3])[\s\pZ]*)?,)+$')
+                        message: "hoursOfDay: hours 0 to 23 and ranges, for example 9-17 or 22-6"
                 enabled:
                   description: With false, it is never active.
                   type: boolean
