@@ -56,12 +56,12 @@ func canonicalAddress(host string, port int) string {
 	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, 22)))
 }
 
-// addressIsFree reports whether no other ScheduledMachine uses the host. Otherwise it sets the
-// message of the condition AddressInUse. Cluster API maps no Node if two have the same providerID.
-func (r *Reconciler) addressIsFree(ctx context.Context, s *scope, address string) (bool, error) {
+// awaitAddress waits while another ScheduledMachine uses the host, and sets the condition
+// AddressInUse. Cluster API maps no Node if two have the same providerID.
+func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string) (wait, error) {
 	var all v1alpha1.ScheduledMachineList
 	if err := r.Client.List(ctx, &all, client.UnsafeDisableDeepCopy); err != nil {
-		return false, fmt.Errorf("listing ScheduledMachines: %w", err)
+		return wait{}, fmt.Errorf("listing ScheduledMachines: %w", err)
 	}
 	var users []string
 	for i := range all.Items {
@@ -72,19 +72,20 @@ func (r *Reconciler) addressIsFree(ctx context.Context, s *scope, address string
 		uses, err := r.usesHost(ctx, s, other, address)
 		switch {
 		case err != nil:
-			return false, err
+			return wait{}, err
 		case uses && other.Namespace == s.sm.Namespace:
 			users = append(users, "ScheduledMachine "+other.Name)
 		case uses:
 			users = append(users, "another ScheduledMachine") // its name is not this tenant's to know
 		}
 	}
-	if len(users) > 0 {
-		s.addressInUse = fmt.Sprintf("Host %s is in use by %s, so no Machine is created; correct the address in spec.infrastructureSpec, "+
-			"or give the two schedules that do not overlap", address, slices.Min(users))
-		s.requeueAfter(addressCheckInterval)
+	if len(users) == 0 {
+		return wait{}, nil
 	}
-	return len(users) == 0, nil
+	message := fmt.Sprintf("Host %s is in use by %s, so no Machine is created; correct the address in spec.infrastructureSpec, "+
+		"or give the two schedules that do not overlap", address, slices.Min(users))
+	s.confirm(v1alpha1.ConditionAddressInUse, v1alpha1.ReasonAddressInUse, message)
+	return wait{message: message, until: s.after(addressCheckInterval)}, nil
 }
 
 // usesHost reports whether another ScheduledMachine has a Machine on the host, or keeps the host for

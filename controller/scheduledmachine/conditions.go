@@ -3,6 +3,8 @@ package scheduledmachine
 import (
 	"cmp"
 	"errors"
+	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -50,6 +52,37 @@ func (s *scope) condition(kind string) verdict {
 	return verdict{c.Status, c.Reason, c.Message}
 }
 
+// confirm sets a condition that is removed by the first reconcile that does not confirm or keep it.
+func (s *scope) confirm(kind, reason, message string) {
+	s.set(kind, yes(reason, message))
+	s.keep(kind)
+}
+
+// keep returns such a condition, which stays as it is.
+func (s *scope) keep(kind string) verdict {
+	s.confirmed = append(s.confirmed, kind)
+	return s.condition(kind)
+}
+
+func (s *scope) setConditions(current row, message string) {
+	for _, kind := range []string{v1alpha1.ConditionAwaitingNode, v1alpha1.ConditionAddressInUse, v1alpha1.ConditionNotBroughtOver} {
+		if !slices.Contains(s.confirmed, kind) {
+			meta.RemoveStatusCondition(&s.sm.Status.Conditions, kind)
+		}
+	}
+	shutsDown := slices.Contains([]state{leaving, deleting, rejoining}, s.state())
+	s.setWhileTrue(v1alpha1.ConditionShuttingDown, shutsDown && s.waiting.reason != "", s.waiting.reason, s.waiting.message)
+	s.setHostAway()
+	if !s.deleted() { // schedule and taints are no longer evaluated
+		s.setSpecConditions()
+		s.set(v1alpha1.ConditionNodeTainted, s.nodeTainted())
+		s.setTaintConflict()
+	}
+	s.set(v1alpha1.ConditionMachineReady, s.machineReady())
+	s.setWhileTrue(v1alpha1.ConditionStalled, s.fault != nil, s.faultReason(), message)
+	s.set(v1alpha1.ConditionReady, s.unlessHostNotClean(s.ready(current, message)))
+}
+
 func (s *scope) setReachable(err error) {
 	if err != nil {
 		s.set(v1alpha1.ConditionChildClusterReachable, no(v1alpha1.ReasonNotConnected, reclaim.CleanReason(err.Error())))
@@ -65,10 +98,10 @@ func (s *scope) machineReady() verdict {
 		return no(v1alpha1.ReasonNoMachine, "There is no Machine")
 	}
 	if s.machine.GetDeletionTimestamp() != nil {
-		return no(v1alpha1.ReasonMachineDeleting, s.progressMessage())
+		return no(v1alpha1.ReasonMachineDeleting, cmp.Or(s.waiting.message, capi.AwaitingMachine))
 	}
-	if s.refusal != "" {
-		return no(v1alpha1.ReasonHostRefuses, s.refusal)
+	if s.waiting.reason == v1alpha1.ReasonHostRefuses {
+		return no(s.waiting.reason, s.waiting.message)
 	}
 	if ready, why := capi.BootstrapReady(s.machine); !ready {
 		return no(v1alpha1.ReasonWaitingForBootstrap, cmp.Or(why, "Waiting for the bootstrap provider to create the bootstrap data"))
@@ -131,26 +164,14 @@ func (s *scope) setTaintConflict() {
 		describeConflicts(s.taints.Conflicts)+". It is not overwritten: correct spec.nodeTaints, or remove the taint from the Node")
 }
 
-// ready returns the condition Ready. It follows from the phase, and in phase Active from the first
-// condition that is not True.
-func (s *scope) ready(message string) verdict {
-	switch s.sm.Status.Phase {
-	case v1alpha1.PhaseError:
-		return no(s.faultReason(), message)
-	case v1alpha1.PhaseShuttingDown:
-		return no(v1alpha1.ReasonShuttingDown, message)
-	case v1alpha1.PhaseTerminated:
-		return yes(v1alpha1.ReasonKillSwitch, message)
-	case v1alpha1.PhaseInactive:
-		return yes(v1alpha1.ReasonOutOfSchedule, s.scheduled().message)
-	case v1alpha1.PhaseDisabled:
-		if s.sm.Status.Reclaim.Holds() {
-			return yes(v1alpha1.ReasonEmergencyReclaim, message)
-		}
-		return yes(v1alpha1.ReasonScheduleDisabled, message)
-	}
-	if s.machine == nil {
-		return no(v1alpha1.ReasonPending, message)
+// ready returns the condition Ready. It is True for a machine that is out of its cluster as its spec
+// requires, and for one whose Node is Ready and has its taints.
+func (s *scope) ready(current row, message string) verdict {
+	switch {
+	case current.phase == v1alpha1.PhaseInactive, current.phase == v1alpha1.PhaseDisabled, current.phase == v1alpha1.PhaseTerminated:
+		return yes(current.reason, cmp.Or(message, s.scheduled().message))
+	case current.reason != "":
+		return no(current.reason, message)
 	}
 	for _, v := range []verdict{s.machineReady(), s.nodeTainted()} {
 		if v.status != metav1.ConditionTrue {
@@ -167,4 +188,12 @@ func (s *scope) faultReason() string {
 		return fault.Reason
 	}
 	return ""
+}
+
+// since returns when a condition got its status, or the current time if it is not set.
+func (s *scope) since(kind string) time.Time {
+	if c := meta.FindStatusCondition(s.sm.Status.Conditions, kind); c != nil {
+		return c.LastTransitionTime.Time
+	}
+	return s.now.Truncate(time.Second) // the precision of the API server
 }

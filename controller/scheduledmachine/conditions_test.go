@@ -1,6 +1,7 @@
 package scheduledmachine
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -61,6 +62,17 @@ func (s *scope) withNode(t *testing.T, ready corev1.ConditionStatus, message str
 func (s *scope) with(change func(*scope)) *scope {
 	change(s)
 	return s
+}
+
+// show runs the steps that only have a message, and updates the status.
+func (s *scope) show() {
+	current := (&Reconciler{}).lifecycle()[s.state()]
+	if s.state() == waitingToJoin {
+		s.waiting.message = creatingMessage
+	} else if s.machine == nil {
+		s.run(context.Background(), current.steps)
+	}
+	s.updateStatus(current)
 }
 
 func TestConditions(t *testing.T) {
@@ -137,7 +149,7 @@ func TestConditions(t *testing.T) {
 		}, "no zone Mars/Phobos", kstatus.FailedStatus},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			tt.scope.updateStatus()
+			tt.scope.show()
 			status := tt.scope.sm.Status
 			require.Equal(t, tt.phase, status.Phase)
 			for kind, want := range tt.conditions {
@@ -172,11 +184,11 @@ func TestConditions_RemovedWhenNoLongerTrue(t *testing.T) {
 	s := inSchedule().withNode(t, corev1.ConditionTrue, "")
 	s.taints.Conflicts = []taintConflict{{}}
 	s.fault = &Fault{Reason: v1alpha1.ReasonInvalidSpec}
-	s.updateStatus()
+	s.show()
 	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTaintOwnershipConflict))
 	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionStalled))
 	s.fault, s.taints = nil, taintPlan{}
-	s.updateStatus()
+	s.show()
 	require.Nil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTaintOwnershipConflict))
 	require.Nil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionStalled))
 }
@@ -184,10 +196,10 @@ func TestConditions_RemovedWhenNoLongerTrue(t *testing.T) {
 func TestTaintConflict_KeptWhileNodeIsUnreadable(t *testing.T) {
 	s := inSchedule().withNode(t, corev1.ConditionTrue, "")
 	s.taints.Conflicts = []taintConflict{{}}
-	s.updateStatus()
+	s.show()
 	s.node, s.taints = nil, taintPlan{}
 	s.setReachable(errors.New("connection refused"))
-	s.updateStatus()
+	s.show()
 	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTaintOwnershipConflict))
 }
 

@@ -2,6 +2,10 @@
 // opens, drains and deletes it when the schedule closes, and cleans up when the ScheduledMachine is
 // deleted.
 //
+// Each reconcile observes the objects (observe.go), decides on a state (state.go), runs the steps of
+// that state (lifecycle.go), and writes the status (status.go). The steps are in the file with the
+// name of their state.
+//
 // It never creates a Machine while a reclaim holds the machine out (package emergency). To be sure
 // of that with a stale cache, it first reads from the API server that the Machine does not exist,
 // and then the ScheduledMachine. The record of a removal is stored before its Machine is deleted,

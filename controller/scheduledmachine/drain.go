@@ -3,6 +3,7 @@ package scheduledmachine
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -29,49 +30,52 @@ const (
 	// volumeTimeout limits the wait for volumes after a drain. A kubelet reports every ten seconds, and
 	// a DaemonSet's pod may keep its volume.
 	volumeTimeout = 30 * time.Second
+	// expeditedDrainLimit limits the drain of a broken machine. Its owner cannot end a drain that a
+	// PodDisruptionBudget blocks, because there may be no agent.
+	expeditedDrainLimit = time.Minute
 )
 
 // drain cordons the Node and evicts its pods until they are gone or nodeDrainTimeout is over. In a
 // Cluster that is being deleted, the pods could not run elsewhere, so there is no drain.
-func (r *Reconciler) drain(ctx context.Context, s *scope) (bool, error) {
+func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 	name, joined := capi.NodeRef(s.machine)
-	if !joined || s.clusterLeaves() {
-		return true, nil
+	if !joined || s.clusterDeleted() {
+		return wait{}, nil
 	}
 	record := s.sm.Status.Shutdown
 	if record.DrainedAt != nil && s.node != nil {
 		s.drained = metrics.Drained // nodeDrainTimeout does not limit the wait for volumes
-		if end, bounded := s.drainEnd(); bounded && !record.DrainedAt.Time.Before(end) {
+		if end := s.drainEnd(); !end.IsZero() && !record.DrainedAt.Time.Before(end) {
 			s.drained = metrics.DrainTimedOut
 		}
-		return true, nil
+		return wait{}, nil
 	}
 	if record.DrainStartedAt == nil {
-		now := microtime(s.now)
-		record.DrainStartedAt = &now
+		record.DrainStartedAt = new(microtime(s.now))
 	}
-	if end, bounded := s.drainEnd(); bounded && s.over(end) {
+	end := s.drainEnd()
+	if s.reached(end) {
 		ctrl.LoggerFrom(ctx).Info("The drain timed out", "node", name)
 		s.drained = metrics.DrainTimedOut
-		return true, nil
+		return wait{}, nil
 	}
 	if s.child == nil {
-		s.wait(v1alpha1.ReasonNotConnected, "Node %s cannot be drained: %s", name, reclaim.CleanReason(s.childErr.Error()))
-		return false, nil
+		return wait{reason: v1alpha1.ReasonNotConnected, until: end, message: "Node " + name + " cannot be drained: " + reclaim.CleanReason(s.childErr.Error())}, nil
 	}
 	if s.node == nil {
-		return true, nil // the Node does not exist, or may belong to another machine
+		return wait{}, nil // the Node does not exist, or may belong to another machine
 	}
-	return r.drainPass(ctx, s)
+	return r.drainPass(ctx, s, end)
 }
 
-// drainPass cordons the Node and requests the outstanding evictions once.
-func (r *Reconciler) drainPass(ctx context.Context, s *scope) (bool, error) {
+// drainPass cordons the Node and requests the outstanding evictions once. end is that of the drain.
+func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wait, error) {
+	draining := func(retry time.Duration, format string, args ...any) (wait, error) {
+		return wait{reason: v1alpha1.ReasonDraining, message: fmt.Sprintf(format, args...), until: s.next(end, s.after(retry))}, nil
+	}
 	rules, err := r.drainRules(ctx, s)
 	if err != nil {
-		s.requeueAfter(drainRetryInterval)
-		s.wait(v1alpha1.ReasonDraining, "Node %s cannot be drained: %v", s.node.Name, err)
-		return false, nil
+		return draining(drainRetryInterval, "Node %s cannot be drained: %v", s.node.Name, err)
 	}
 	err = r.cordon(ctx, s)
 	var left drain.Left
@@ -80,57 +84,54 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope) (bool, error) {
 	}
 	switch {
 	case errors.Is(err, errStoring):
-		return false, err
+		return wait{}, err
 	case apierrors.IsNotFound(err):
-		return true, nil
+		return wait{}, nil
 	case err != nil:
-		s.requeueAfter(drainRetryInterval)
-		s.wait(v1alpha1.ReasonDraining, "Node %s cannot be drained: %s", s.node.Name, reclaim.CleanReason(childcluster.Explain(err).Error()))
-	case len(left) == 0:
-		s.drained = metrics.Drained
-		return true, nil
-	default:
-		s.requeueAfter(left.RequeueAfter())
-		s.wait(v1alpha1.ReasonDraining, "Draining Node %s, pods left: %d. %s", s.node.Name, len(left), left)
+		return draining(drainRetryInterval, "Node %s cannot be drained: %s", s.node.Name, reclaim.CleanReason(childcluster.Explain(err).Error()))
+	case len(left) > 0:
+		return draining(left.RequeueAfter(), "Draining Node %s, pods left: %d. %s", s.node.Name, len(left), left)
 	}
-	return false, nil
+	s.drained = metrics.Drained
+	return wait{}, nil
 }
 
 // awaitVolumes waits until the kubelet has unmounted the volumes of the pods, and ends those that
 // still have one when the drain times out. Without Node and kubelet, the attach/detach controller
 // would block the volumes for six minutes.
-func awaitVolumes(ctx context.Context, s *scope) (bool, error) {
+func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
 	if s.drained == "" || !drain.UsesVolumes(s.node) || drain.IsOutOfService(s.node) {
-		return true, nil
+		return wait{}, nil
 	}
 	record, timedOut := s.sm.Status.Shutdown, s.drained == metrics.DrainTimedOut
 	if record.DrainedAt == nil {
 		record.DrainedAt = new(microtime(s.now))
 	}
 	end := record.DrainedAt.Add(volumeTimeout)
-	if s.over(end) {
-		return true, nil
+	if s.reached(end) {
+		return wait{}, nil
 	}
-	s.wait(v1alpha1.ReasonDraining, "Node %s is drained. Waiting until its volumes are unmounted, at most until %s", s.node.Name, clock(end))
+	unmount := wait{reason: v1alpha1.ReasonDraining, until: end,
+		message: fmt.Sprintf("Node %s is drained. Waiting until its volumes are unmounted, at most until %s", s.node.Name, clock(end))}
 	if !timedOut {
-		return false, nil
+		return unmount, nil
 	}
 	if last := s.condition(v1alpha1.ConditionShuttingDown); last.reason == v1alpha1.ReasonDraining {
-		s.wait(last.reason, "%s", last.message) // the event DrainTimedOut lists the pods from it
+		unmount.message = last.message // the event DrainTimedOut lists the pods from it
 	}
-	return false, drain.DeletePodsWithVolumes(ctx, s.child, s.node)
+	return unmount, drain.DeletePodsWithVolumes(ctx, s.child, s.node)
 }
 
 // markRemainingPods sets the condition DisruptionTarget on the pods that end with the Machine. An
 // error does not delay its deletion.
-func markRemainingPods(ctx context.Context, s *scope) (bool, error) {
-	if s.node == nil || s.clusterLeaves() {
-		return true, nil
+func markRemainingPods(ctx context.Context, s *scope) (wait, error) {
+	if s.node == nil || s.clusterDeleted() {
+		return wait{}, nil
 	}
 	if err := drain.MarkRemaining(ctx, s.child, s.node); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Setting the condition DisruptionTarget failed", "node", s.node.Name, "reason", err.Error())
 	}
-	return true, nil
+	return wait{}, nil
 }
 
 func (r *Reconciler) countEviction(err error) {
@@ -164,21 +165,21 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 	return drain.Cordon(ctx, s.child, live, true)
 }
 
-// drainEnd returns the time at which the drain times out. bounded is false if it has no limit.
-func (s *scope) drainEnd() (end time.Time, bounded bool) {
+// drainEnd returns the time at which the drain times out, or the zero time if it has no limit.
+func (s *scope) drainEnd() time.Time {
 	start := s.sm.Status.Shutdown.DrainStartedAt.Time
-	if s.hurries() {
-		return start.Add(replacementDrainLimit), true
+	if s.reached(s.expeditedFrom()) {
+		return start.Add(expeditedDrainLimit)
 	}
 	if limit := timeout(s.sm.Spec.NodeDrainTimeout); limit > 0 {
-		return start.Add(limit), true
+		return start.Add(limit)
 	}
 	reachable := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionChildClusterReachable)
 	if s.child != nil || reachable == nil {
-		return time.Time{}, false
+		return time.Time{}
 	}
 	if lost := reachable.LastTransitionTime.Time; lost.After(start) {
 		start = lost
 	}
-	return start.Add(unreachableLimit), true
+	return start.Add(unreachableLimit)
 }

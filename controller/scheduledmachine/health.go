@@ -17,7 +17,6 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
-	"5spot.finos.org/node-reclaim/controller/metrics"
 )
 
 const (
@@ -43,31 +42,35 @@ const (
 
 // checkHealth sets the condition AwaitingNode, and begins to replace the Machine when that has
 // lasted too long. The condition is the timer, so a restart of the controller does not reset it.
-func (r *Reconciler) checkHealth(ctx context.Context, s *scope) error {
-	r.started.CompareAndSwap(nil, new(s.now))
-	if s.lent() && errors.Is(s.childErr, childcluster.ErrConnecting) {
-		return nil
+func (r *Reconciler) checkHealth(ctx context.Context, s *scope) (wait, error) {
+	if errors.Is(s.childErr, childcluster.ErrConnecting) {
+		s.keep(v1alpha1.ConditionAwaitingNode)
+		return wait{}, nil
+	}
+	if !s.replaceable() || s.works() {
+		return wait{}, nil
+	}
+	var probe time.Time
+	if !s.hasReadyNode() {
+		probe = s.after(healthCheckInterval)
 	}
 	reason, err := r.diagnose(ctx, s)
-	if err != nil {
-		return err
+	if err != nil || reason == "" {
+		return wait{until: probe}, err
 	}
 	if reason != s.condition(v1alpha1.ConditionAwaitingNode).reason {
-		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionAwaitingNode)
-	}
-	if reason == "" {
-		return nil
+		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionAwaitingNode) // the timer begins again
 	}
 	if reason == v1alpha1.ReasonAgentNotArmed && s.predatesAgentCheck() {
-		s.set(v1alpha1.ConditionAwaitingNode, yes(reason, "The machine has no armed agent, so it takes no new pods. It stays, because it joined before the upgrade"))
-		return nil
+		s.confirm(v1alpha1.ConditionAwaitingNode, reason, "The machine has no armed agent, so it takes no new pods. It stays, because it joined before the upgrade")
+		return wait{}, nil
 	}
 	limit, missing, remedy := s.describeHealth(reason)
 	end := s.since(v1alpha1.ConditionAwaitingNode).Add(limit)
-	if !s.over(end) || !s.over(r.started.Load().Add(startDelay)) {
-		s.set(v1alpha1.ConditionAwaitingNode, yes(reason, fmt.Sprintf(
-			"The machine has no %s, so it takes no new pods, and is replaced at %s if that lasts", missing, clock(end))))
-		return nil
+	if until := s.next(end, r.started.Load().Add(startDelay)); !until.IsZero() {
+		s.confirm(v1alpha1.ConditionAwaitingNode, reason, fmt.Sprintf(
+			"The machine has no %s, so it takes no new pods, and is replaced at %s if that lasts", missing, clock(end)))
+		return wait{until: s.next(until, probe)}, nil
 	}
 	return r.beginReplacement(ctx, s, reason, fmt.Sprintf(causePrefix+"%s for %.0f minutes", missing, limit.Minutes()), remedy)
 }
@@ -79,16 +82,12 @@ func (s *scope) describeHealth(reason string) (limit time.Duration, missing, rem
 	return nodeTimeout, "Ready Node", "Read `journalctl -u k0sworker` on the host, and the provider's log. Last state: " + s.machineReady().message
 }
 
-// diagnose returns the reason of the condition AwaitingNode. It returns "" if the machine works, or
-// if a new Machine would not help.
+// diagnose returns the reason of the condition AwaitingNode. It returns "" if a new Machine would
+// not help.
 func (r *Reconciler) diagnose(ctx context.Context, s *scope) (string, error) {
-	if !s.replaceable() || s.works() {
-		return "", nil
-	}
 	if s.hasReadyNode() {
 		return v1alpha1.ReasonAgentNotArmed, nil
 	}
-	s.requeueAfter(healthCheckInterval)
 	if expected, err := r.expectsNode(ctx, s); err != nil || !expected {
 		return "", err
 	}
@@ -98,19 +97,11 @@ func (r *Reconciler) diagnose(ctx context.Context, s *scope) (string, error) {
 	return v1alpha1.ReasonNodeNotReady, nil
 }
 
-// lent reports whether the Machine exists and is meant to stay.
-func (s *scope) lent() bool {
-	return s.machine != nil && s.machine.GetDeletionTimestamp() == nil && s.wanted()
-}
-
 // replaceable reports whether the Machine can be judged and deleted. Without bootstrap data its
 // deletion would never end. With a Node of another machine, Cluster API would delete that Node.
 func (s *scope) replaceable() bool {
-	return s.lent() && !s.finished && s.fault == nil && !s.paused() && s.child != nil && s.refusal == "" &&
-		capi.BootstrapDataReady(s.machine) && s.condition(v1alpha1.ConditionNodeIdentityMismatch).status != metav1.ConditionTrue
+	return s.child != nil && capi.BootstrapDataReady(s.machine) && !s.nodeInDoubt()
 }
-
-func (s *scope) hasReadyNode() bool { return s.node != nil && nodeReady(s.node) }
 
 func (s *scope) works() bool { return s.hasReadyNode() && !s.unarmed() }
 
@@ -133,7 +124,7 @@ func (s *scope) predatesAgentCheck() bool {
 func (s *scope) worksUnmapped(ctx context.Context) bool {
 	node := &corev1.Node{}
 	provisioned, _ := capi.InfrastructureReady(s.machine)
-	return provisioned && s.joining() && !capi.KeepsHostname(s.sm, s.machine) &&
+	return provisioned && s.state() == joining && !capi.KeepsHostname(s.sm, s.machine) &&
 		s.child.Reader.Get(ctx, client.ObjectKey{Name: s.sm.Name}, node) == nil && nodeReady(node) && !agentconfig.Tainted(node) &&
 		(len(s.sm.Spec.KillIfCommands) == 0 || s.condition(v1alpha1.ConditionAgentReady).status == metav1.ConditionTrue)
 }
@@ -143,9 +134,9 @@ func (r *Reconciler) expectsNode(ctx context.Context, s *scope) (bool, error) {
 	switch {
 	case s.node != nil && !drain.IsSilent(s.node):
 		return true, nil
-	case s.away != "" || s.worksUnmapped(ctx):
+	case s.host.Waiting != "" || s.worksUnmapped(ctx):
 		return false, nil
-	case capi.AsksHost(s.sm) && s.joining() && s.machineAge() < healthCheckInterval:
+	case capi.AsksHost(s.sm) && s.state() == joining && s.machineAge() < healthCheckInterval:
 		return true, nil // it answered when the Machine was created
 	}
 	return r.hostIsSetUp(ctx, s)
@@ -165,7 +156,7 @@ func (r *Reconciler) hostIsSetUp(ctx context.Context, s *scope) (bool, error) {
 	if !overSSH || r.Hosts.Probe == nil {
 		return s.node == nil, nil // the host of a silent Node may be asleep, and could not be cleaned
 	}
-	if s.answers {
+	if s.host.Answers {
 		return true, nil
 	}
 	host, err := r.Hosts.Check(ctx, s.sm, s.machine, s.node, s.now)
@@ -173,35 +164,3 @@ func (r *Reconciler) hostIsSetUp(ctx context.Context, s *scope) (bool, error) {
 }
 
 func (s *scope) machineAge() time.Duration { return s.now.Sub(s.machine.GetCreationTimestamp().Time) }
-
-// since returns when a condition got its status, or the current time if it is not set.
-func (s *scope) since(kind string) time.Time {
-	if c := meta.FindStatusCondition(s.sm.Status.Conditions, kind); c != nil {
-		return c.LastTransitionTime.Time
-	}
-	return s.now.Truncate(time.Second) // the precision of the API server
-}
-
-// active reports whether the Node is Ready, or was when its cluster became unreachable.
-func (s *scope) active() bool {
-	return s.hasReadyNode() || s.child == nil && s.sm.Status.NodeRef != nil && s.before.Status.Phase == v1alpha1.PhaseActive
-}
-
-// unarmedMessage returns the message of the phase Active while the agent is overdue, or "".
-func (s *scope) unarmedMessage() string {
-	c := s.condition(v1alpha1.ConditionAwaitingNode)
-	if c.reason != v1alpha1.ReasonAgentNotArmed || !s.over(s.since(v1alpha1.ConditionAwaitingNode).Add(metrics.ArmingDelay)) {
-		return ""
-	}
-	return short(c.message + ". " + s.condition(v1alpha1.ConditionAgentReady).message)
-}
-
-// flaps reports whether the phase changes only because the Node's readiness has changed again
-// within nodeTimeout. An event for each such change would displace all others.
-func (s *scope) flaps() bool {
-	was, is := s.before.Status.Phase, s.sm.Status.Phase
-	last := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionMachineReady)
-	return (was == v1alpha1.PhaseActive && is == v1alpha1.PhasePending || was == v1alpha1.PhasePending && is == v1alpha1.PhaseActive) &&
-		s.node != nil && s.before.Status.NodeRef != nil && last != nil &&
-		s.now.Sub(last.LastTransitionTime.Time) < min(nodeTimeout, s.machineAge()-time.Second)
-}

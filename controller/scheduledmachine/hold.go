@@ -19,37 +19,40 @@ import (
 // written. Many machines may be removed at the same time, and the API server is busy with that.
 const holdCopyDelay = time.Minute
 
-// hold keeps a reclaimed machine out of its cluster until returnAfter is over or a user releases
-// it.
-func (r *Reconciler) hold(ctx context.Context, s *scope) error {
-	if s.deleting() {
-		return nil
+// updateHold keeps a reclaimed machine out of its cluster until returnAfter is over or a user
+// releases it.
+func (r *Reconciler) updateHold(ctx context.Context, s *scope) (wait, error) {
+	if s.deleted() {
+		return wait{}, nil
 	}
 	s.restoreHold()
 	record := s.sm.Status.Reclaim
 	if !record.Holds() {
-		return r.copyHold(ctx, s)
+		return wait{}, r.copyHold(ctx, s)
 	}
-	if s.sm.Spec.Returns() && record.ReturnsAt == nil { // afterReclaim was changed after the reclaim
-		at := metav1.NewTime(record.ObservedAt.Add(s.sm.Spec.ReturnDelay()))
-		record.ReturnsAt = &at
+	var returnsAt time.Time
+	if s.sm.Spec.Returns() {
+		if record.ReturnsAt == nil { // afterReclaim was changed after the reclaim
+			record.ReturnsAt = new(metav1.NewTime(record.ObservedAt.Add(s.sm.Spec.ReturnDelay())))
+		}
+		returnsAt = record.ReturnsAt.Time
 	}
-	if s.released() {
-		return r.release(ctx, s)
+	if s.reached(returnsAt) || s.releasedByUser() {
+		return wait{}, r.release(ctx, s)
 	}
 	if s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule {
 		if err := r.disableSchedule(ctx, s); err != nil {
-			return err
+			return wait{}, err
 		}
 	}
 	s.set(v1alpha1.ConditionReclaimed, yes(v1alpha1.ReasonEmergencyReclaim, s.heldMessage()))
-	return r.copyHold(ctx, s)
+	return wait{until: s.next(returnsAt, record.MachineGoneAt.Add(holdCopyDelay))}, r.copyHold(ctx, s)
 }
 
 // release ends the hold, and enables the schedule if a controller disabled it for this reclaim. That
 // includes an earlier version, which also did so with afterReclaim: Return.
 func (r *Reconciler) release(ctx context.Context, s *scope) error {
-	if spec := &s.sm.Spec; s.sm.ScheduleDisabledByReclaim() && !s.enabled() {
+	if spec := &s.sm.Spec; s.sm.ScheduleDisabledByReclaim() && !s.sm.Spec.IsEnabled() {
 		if err := r.annotate(ctx, s, "setting "+spec.EnabledField()+" to true after a release", map[string]any{}, spec.EnabledPatch(true)); err != nil {
 			return err
 		}
@@ -81,7 +84,7 @@ func (r *Reconciler) copyHold(ctx context.Context, s *scope) error {
 		}
 		return r.annotate(ctx, s, "removing annotation 5spot.finos.org/hold", map[string]any{v1alpha1.HoldAnnotation: nil}, nil)
 	}
-	if !s.over(s.sm.Status.Reclaim.MachineGoneAt.Add(holdCopyDelay)) {
+	if !s.reached(s.sm.Status.Reclaim.MachineGoneAt.Add(holdCopyDelay)) {
 		return nil
 	}
 	text, err := json.Marshal(s.sm.Status.Reclaim)
@@ -113,18 +116,10 @@ func (r *Reconciler) annotate(ctx context.Context, s *scope, doing string, annot
 	return nil
 }
 
-// released reports whether the hold is over.
-func (s *scope) released() bool {
-	record := s.sm.Status.Reclaim
-	switch {
-	case s.sm.Annotations[v1alpha1.ReleaseAnnotation] == record.ID:
-		return true
-	case s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule:
-		return s.sm.ScheduleDisabledByReclaim() && s.enabled()
-	case !s.sm.Spec.Returns():
-		return false
-	}
-	return s.over(record.ReturnsAt.Time)
+// releasedByUser reports whether a user has ended the hold.
+func (s *scope) releasedByUser() bool {
+	return s.sm.Annotations[v1alpha1.ReleaseAnnotation] == s.sm.Status.Reclaim.ID ||
+		s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule && s.sm.ScheduleDisabledByReclaim() && s.sm.Spec.IsEnabled()
 }
 
 // disableSchedule sets the spec's EnabledField to false, once for each reclaim. The same patch
@@ -165,7 +160,7 @@ func (s *scope) heldMessage() string {
 	}
 	ref := s.sm.Spec.Schedule
 	switch at, open := s.schedule.FirstActive(record.ReturnsAt.Time); {
-	case !s.enabled() && !s.sm.ScheduleDisabledByReclaim(), !open && !ref.IsReference():
+	case !s.sm.Spec.IsEnabled() && !s.sm.ScheduleDisabledByReclaim(), !open && !ref.IsReference():
 		return message + "Its schedule does not open again"
 	case !open:
 		message += "Rejoins when " + ref.Kind + " " + ref.Name + " is active, at the earliest " + s.clock(record.ReturnsAt.Time)

@@ -16,15 +16,20 @@ import (
 // migrate migrates the objects of the earlier version in Rust. The Machine is migrated last, so
 // that an interrupted migration is repeated. A failure sets the condition NotBroughtOver and blocks
 // no other step: the machine can also be removed without the migration.
-func (r *Reconciler) migrate(ctx context.Context, s *scope) error {
+func (r *Reconciler) migrate(ctx context.Context, s *scope) (wait, error) {
 	if s.machine == nil || !capi.Migrate(s.machine.DeepCopy(), s.sm) {
-		return nil
+		return wait{}, nil
 	}
-	if s.migrationErr = r.migrateAll(ctx, s); s.migrationErr != nil {
-		ctrl.LoggerFrom(ctx).Error(s.migrationErr, "Migrating a Machine of the earlier version in Rust failed")
-		s.requeueAfter(faultRetryInterval)
+	err := r.migrateAll(ctx, s)
+	if err == nil {
+		return wait{}, nil
 	}
-	return nil
+	ctrl.LoggerFrom(ctx).Error(err, "Migrating a Machine of the earlier version in Rust failed")
+	if !apierrors.IsConflict(err) {
+		s.confirm(v1alpha1.ConditionNotBroughtOver, v1alpha1.ReasonRefused,
+			err.Error()+". Until the migration succeeds, Cluster API may drain the Machine itself, and `kubectl delete cluster` hangs")
+	}
+	return wait{until: s.after(faultRetryInterval)}, nil
 }
 
 func (r *Reconciler) migrateAll(ctx context.Context, s *scope) error {
@@ -79,15 +84,4 @@ func (r *Reconciler) migrateObject(ctx context.Context, s *scope, object *unstru
 		return fmt.Errorf("migrating %s %s: %w", object.GetKind(), object.GetName(), err)
 	}
 	return nil
-}
-
-// setNotBroughtOver sets or removes the condition NotBroughtOver. Conflicts are ignored, because
-// they are retried.
-func (s *scope) setNotBroughtOver() {
-	failed := s.migrationErr != nil && !apierrors.IsConflict(s.migrationErr)
-	var message string
-	if failed {
-		message = s.migrationErr.Error() + ". Until the migration succeeds, Cluster API may drain the Machine itself, and `kubectl delete cluster` hangs"
-	}
-	s.setWhileTrue(v1alpha1.ConditionNotBroughtOver, failed, v1alpha1.ReasonRefused, message)
 }

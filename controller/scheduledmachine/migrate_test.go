@@ -73,12 +73,12 @@ func TestMigrate_FailureSetsCondition(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, bootstrap := inRust(t)
-			require.NoError(t, (&Reconciler{Client: &tt.server, Live: fakeReader{bootstrap}}).migrate(t.Context(), s))
-			s.setNotBroughtOver()
+			result, err := (&Reconciler{Client: &tt.server, Live: fakeReader{bootstrap}}).migrate(t.Context(), s)
+			require.NoError(t, err)
 			require.Equal(t, tt.taken, tt.server.taken)
 			require.Equal(t, !tt.over, metav1.GetControllerOf(s.machine) != nil)
 			require.True(t, capi.OwnedBy(s.machine, s.sm))
-			require.Equal(t, tt.over, s.wake == 0)
+			require.Equal(t, tt.over, result.until.IsZero())
 			condition := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionNotBroughtOver)
 			require.Equal(t, tt.says != "", condition != nil)
 			if condition != nil {

@@ -77,7 +77,7 @@ type Reconciler struct {
 
 	// creating has the addresses of the hosts for which a reconcile is about to create a Machine.
 	creating sync.Map
-	// started is the time of the first health check of this process.
+	// started is the time of the first reconcile of this process.
 	started atomic.Pointer[time.Time]
 }
 
@@ -156,7 +156,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	return result, err
 }
 
-func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachine) (result ctrl.Result, err error) {
+func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachine) (ctrl.Result, error) {
 	if capi.MovedAway(sm) {
 		return ctrl.Result{}, nil // clusterctl removes the finalizer
 	}
@@ -166,29 +166,16 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	if sm.Status.RemovalUnderWay() != nil {
 		return ctrl.Result{}, nil // package emergency writes this status until the removal is complete
 	}
-	s := newScope(sm, r.Now())
-	defer func() { err = errors.Join(err, r.save(ctx, s)) }()
-	steps := []func(context.Context, *scope) error{
-		r.readSchedule, r.hold, r.readCluster, r.readMachine, r.migrate, r.readNode, advanceReplacement,
-		r.reconcileMachine, r.reconcileJoin, r.checkHealth, r.reconcileTaints,
-		r.markNode, r.checkHostClean, r.checkTemplates,
-	}
-	if s.deleting() {
-		steps = steps[1:] // an invalid schedule must not block the deletion
-	}
-	for _, run := range steps {
-		err := run(ctx, s)
-		if retry(err) {
-			s.fault = err
-			break
-		}
-		s.fault = errors.Join(s.fault, err) // a Fault does not block the other steps
-	}
-	s.updateStatus()
+	s, table := newScope(sm, r.Now()), r.lifecycle()
+	r.started.CompareAndSwap(nil, new(s.now))
+	s.run(ctx, r.observation())
+	s.run(ctx, table[s.state()].steps)
+	s.run(ctx, r.upkeep())
+	s.updateStatus(table[s.state()]) // a step may have changed the state
 	if retry(s.fault) {
-		return ctrl.Result{}, s.fault
+		return ctrl.Result{}, errors.Join(s.fault, r.save(ctx, s))
 	}
-	return ctrl.Result{RequeueAfter: s.wakeAfter(), Priority: new(queueing.PriorityOf(sm))}, s.taintErr
+	return ctrl.Result{RequeueAfter: s.requeueAfter(), Priority: new(queueing.PriorityOf(sm))}, errors.Join(s.taintErr, r.save(ctx, s))
 }
 
 // claim adds the finalizer. The watch event of that write triggers the next reconcile.
@@ -201,7 +188,7 @@ func (r *Reconciler) claim(ctx context.Context, sm *v1alpha1.ScheduledMachine) (
 		return ctrl.Result{}, err
 	}
 	s.fault = &Fault{Reason: v1alpha1.ReasonRefused, Message: "adding the finalizer: " + err.Error()}
-	s.updateStatus()
+	s.updateStatus(r.lifecycle()[stalled])
 	return ctrl.Result{RequeueAfter: faultRetryInterval}, r.save(ctx, s)
 }
 

@@ -12,7 +12,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/events"
 )
 
@@ -22,13 +21,10 @@ const (
 	maxJoinBackoff = 24 * time.Hour
 	// recoveryDelay is the age from which a Machine that works resets that backoff.
 	recoveryDelay = time.Hour
-	// replacementDrainLimit limits the drain of a broken machine. Its owner cannot end a drain that a
-	// PodDisruptionBudget blocks, because there may be no agent.
-	replacementDrainLimit = time.Minute
 )
 
 // beginReplacement stores the decision to replace the Machine. The next reconcile removes it.
-func (r *Reconciler) beginReplacement(ctx context.Context, s *scope, reason, cause, remedy string) error {
+func (r *Reconciler) beginReplacement(ctx context.Context, s *scope, reason, cause, remedy string) (wait, error) {
 	meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionAwaitingNode)
 	s.beginShutdown()
 	again := "at once"
@@ -37,14 +33,13 @@ func (r *Reconciler) beginReplacement(ctx context.Context, s *scope, reason, cau
 	}
 	message := fmt.Sprintf("%s, so it is removed and joins again %s. %s", cause, again, remedy)
 	s.set(v1alpha1.ConditionReplacement, yes(v1alpha1.ReasonRemoving, message))
-	s.wait(v1alpha1.ReasonDraining, "%s", message)
 	if err := r.store(ctx, s); err != nil {
-		return err
+		return wait{}, err
 	}
 	ctrl.LoggerFrom(ctx).Info("Replacing a broken Machine", "reason", reason)
 	events.Replaced(r.Events, s.sm, message)
 	r.Metrics.Replacement(reason)
-	return nil
+	return wait{reason: v1alpha1.ReasonDraining, message: message}, nil
 }
 
 // nextJoin returns the earliest time for the next Machine. The interval between two joins grows by
@@ -65,13 +60,6 @@ func (s *scope) replacing() bool {
 		s.condition(v1alpha1.ConditionReplacement).reason == v1alpha1.ReasonRemoving
 }
 
-// hurries reports whether the shutdown has no grace period and a short drain: in a replacement, and
-// if the agent is lost during an ordinary shutdown, which may take days.
-func (s *scope) hurries() bool {
-	return s.replacing() || s.unarmed() && !s.predatesAgentCheck() &&
-		s.over(s.since(v1alpha1.ConditionAgentReady).Add(agentTimeout)) && s.over(agentconfig.TaintedAt(s.node).Add(agentTimeout))
-}
-
 // corrected reports whether a user has changed the spec since a replacement, or has opted out of the
 // agent that was missing. An annotation does not change the generation.
 func (s *scope) corrected(replacement *metav1.Condition) bool {
@@ -80,28 +68,35 @@ func (s *scope) corrected(replacement *metav1.Condition) bool {
 		check == v1alpha1.AgentCheckOff && strings.HasPrefix(replacement.Message, causePrefix+armedAgent)
 }
 
-// backingOff reports whether the next Machine has to wait.
-func (s *scope) backingOff() bool {
-	return s.condition(v1alpha1.ConditionReplacement).reason == v1alpha1.ReasonBackingOff
+// awaitBackoff delays the Machine that follows a broken one. advanceReplacement ends the wait.
+func awaitBackoff(_ context.Context, s *scope) (wait, error) {
+	if c := s.condition(v1alpha1.ConditionReplacement); c.reason == v1alpha1.ReasonBackingOff {
+		return wait{message: c.message}, nil
+	}
+	return wait{}, nil
 }
 
 // advanceReplacement sets the reason of the condition Replacement, or removes the condition. Its
 // observedGeneration remains that of the spec with which the machine broke.
-func advanceReplacement(_ context.Context, s *scope) error {
+func advanceReplacement(_ context.Context, s *scope) (wait, error) {
 	s.recordCreation()
 	c := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionReplacement)
 	switch {
 	case c == nil || s.replacing():
 	case s.machine == nil && s.corrected(c),
 		s.sm.Status.Reclaim.Holds(), // Node and agent have worked
-		s.works() && (!s.due() || s.over(s.machine.GetCreationTimestamp().Add(recoveryDelay))):
+		s.works() && (!s.facts().due() || s.reached(s.machine.GetCreationTimestamp().Add(recoveryDelay))):
 		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionReplacement)
-	case s.machine == nil && c.Reason != v1alpha1.ReasonRetrying && !s.over(s.nextJoin()):
+	case s.machine == nil && c.Reason != v1alpha1.ReasonRetrying && !s.reached(s.nextJoin()):
 		c.Reason = v1alpha1.ReasonBackingOff
+		return wait{until: s.nextJoin()}, nil
+	case s.works():
+		c.Reason = v1alpha1.ReasonRetrying
+		return wait{until: s.machine.GetCreationTimestamp().Add(recoveryDelay)}, nil
 	default:
 		c.Reason = v1alpha1.ReasonRetrying
 	}
-	return nil
+	return wait{}, nil
 }
 
 // recordCreation corrects status.lastScheduledTime after a lost status update, a restore or a move.

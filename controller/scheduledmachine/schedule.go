@@ -16,44 +16,46 @@ import (
 	"5spot.finos.org/node-reclaim/controller/spotschedule"
 )
 
-func (s *scope) enabled() bool { return s.sm.Spec.IsEnabled() }
-
 // readSchedule sets whether the schedule is open, and when that changes.
-func (r *Reconciler) readSchedule(ctx context.Context, s *scope) (err error) {
+func (r *Reconciler) readSchedule(ctx context.Context, s *scope) (_ wait, err error) {
+	if s.deleted() {
+		return wait{}, nil // an invalid schedule must not block the deletion
+	}
 	status := &s.sm.Status
 	defer func() { r.Metrics.Evaluated(status.InSchedule, err) }()
 	if s.schedule, err = schedule.Parse(s.sm.Spec.Schedule); err != nil {
 		status.InSchedule, status.NextActivation, status.NextCleanup = false, nil, nil
-		return &Fault{Reason: v1alpha1.ReasonInvalidSchedule, Message: err.Error()}
+		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidSchedule, Message: err.Error()}
 	}
-	if err := r.readProvider(ctx, s); err != nil {
-		return err
+	poll, err := r.readProvider(ctx, s)
+	if err != nil {
+		return wait{}, err
 	}
 	status.InSchedule = s.schedule.Active(s.now)
 	status.NextActivation = edge(s.schedule.NextStart(s.now))
 	status.NextCleanup = edge(s.schedule.NextEnd(s.now))
-	return nil
+	return poll, nil
 }
 
 // readProvider completes a schedule that is a reference. An error of the API server only ends the
 // reconcile if there is nothing to decide on, so that a broken provider does not block a removal.
-func (r *Reconciler) readProvider(ctx context.Context, s *scope) error {
+func (r *Reconciler) readProvider(ctx context.Context, s *scope) (wait, error) {
 	answer, err := spotschedule.Resolve(ctx, r.Live, s.sm, s.schedule, s.now)
 	s.schedule, s.sm.Status.SpotSchedule = answer.Schedule, answer.Status
 	switch ref := s.sm.Spec.Schedule; {
 	case !ref.IsReference():
-	case err != nil && answer.Status == nil && s.enabled():
-		return err
+	case err != nil && answer.Status == nil && s.sm.Spec.IsEnabled():
+		return wait{}, err
 	case err != nil:
 		ctrl.LoggerFrom(ctx).Error(err, "Reading a schedule provider failed; its last answer counts")
-		s.requeueAfter(faultRetryInterval)
+		return wait{until: s.after(faultRetryInterval)}, nil
 	case answer.Status.Reason == v1alpha1.ReasonProviderCRDNotInstalled, answer.Status.Reason == v1alpha1.ReasonProviderForbidden,
 		!r.Providers.watch(ctx, schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)):
-		s.requeueAfter(faultRetryInterval)
+		return wait{until: s.after(faultRetryInterval)}, nil
 	default:
-		s.requeueAfter(scheduleCheckInterval) // the watch may stall
+		return wait{until: s.after(scheduleCheckInterval)}, nil // the watch may stall
 	}
-	return nil
+	return wait{}, nil
 }
 
 func edge(t time.Time, ok bool) *metav1.Time {
@@ -85,7 +87,7 @@ func (s *scope) scheduled() verdict {
 	switch {
 	case s.faultReason() == v1alpha1.ReasonInvalidSchedule:
 		return unknown(v1alpha1.ReasonInvalidSchedule, s.fault.Error())
-	case !s.enabled():
+	case !s.sm.Spec.IsEnabled():
 		return no(v1alpha1.ReasonScheduleDisabled, s.sm.Spec.DisabledBy()+" is false")
 	case status.InSchedule:
 		return yes(v1alpha1.ReasonInSchedule, s.scheduleMessage("In schedule", status.NextCleanup, "Always in schedule"))

@@ -12,23 +12,26 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
-// reconcileTaints applies spec.nodeTaints to the Node while it is Ready and the schedule is open.
-// New taints are first recorded in the status; the watch event of that update triggers the
-// reconcile that applies them. An error sets the condition NodeTainted and blocks no other step.
-func (r *Reconciler) reconcileTaints(ctx context.Context, s *scope) error {
+// planTaints compares the Node's taints with the spec, for applyTaints and the conditions.
+func planTaints(_ context.Context, s *scope) (wait, error) {
 	status := &s.sm.Status
 	if s.machine == nil || s.nodeGone || s.nodeReplaced() {
 		status.AppliedNodeTaints = nil // they were deleted with the Node
 	}
-	if s.node == nil {
-		return nil
+	if s.node != nil {
+		s.taints = decideTaints(s.node.Spec.Taints, s.sm.Spec.NodeTaints, status.AppliedNodeTaints)
 	}
-	s.taints = decideTaints(s.node.Spec.Taints, s.sm.Spec.NodeTaints, status.AppliedNodeTaints)
-	switch {
-	case s.paused() || !s.wanted() || s.machine.GetDeletionTimestamp() != nil || !nodeReady(s.node):
+	return wait{}, nil
+}
+
+// applyTaints applies spec.nodeTaints to the Node. New taints are first recorded in the status; the
+// watch event of that update triggers the reconcile that applies them. An error sets the condition
+// NodeTainted and blocks no other step.
+func (r *Reconciler) applyTaints(ctx context.Context, s *scope) (wait, error) {
+	switch status := &s.sm.Status; {
+	case s.node == nil:
 	case len(s.taints.Unclaimed) > 0:
 		status.AppliedNodeTaints = append(slices.Clone(status.AppliedNodeTaints), s.taints.Unclaimed...)
 	case s.taints.Change:
@@ -36,7 +39,7 @@ func (r *Reconciler) reconcileTaints(ctx context.Context, s *scope) error {
 	default:
 		status.AppliedNodeTaints = s.taints.Claims
 	}
-	return nil
+	return wait{}, nil
 }
 
 // nodeReplaced reports whether another Node with the same name has registered.
@@ -52,11 +55,7 @@ func (r *Reconciler) writeTaints(ctx context.Context, s *scope) error {
 	if err := r.Live.Get(ctx, key(s.sm), live); err != nil || live.ResourceVersion != s.before.ResourceVersion {
 		return client.IgnoreNotFound(err) // the watch event triggers the next reconcile
 	}
-	connection, err := r.Children.Get(childcluster.Key(s.sm))
-	if err != nil {
-		return nil //nolint:nilerr // retried when the child cluster is connected
-	}
-	err = connection.Do(ctx, func(ctx context.Context) error { return s.writeTaints(ctx, connection.Client) })
+	err := s.child.Do(ctx, func(ctx context.Context) error { return s.writeTaints(ctx, s.child.Client) })
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("applying taints to Node %s: %w", s.node.Name, err)
 	}

@@ -16,10 +16,10 @@ import (
 
 // checkTemplates reports an unknown or invalid field when the spec changes while the schedule is closed.
 // Otherwise a typing error would only show at night. Other errors are left to the creation.
-func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) error {
+func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) (wait, error) {
 	checked := s.sm.Status.ObservedGeneration == s.sm.Generation && s.condition(v1alpha1.ConditionStalled).reason == ""
-	if checked || s.machine != nil || s.sm.Status.InSchedule || !s.enabled() || s.sm.Spec.KillSwitch || s.deleting() {
-		return nil
+	if checked || s.machine != nil || s.sm.Status.InSchedule || !s.sm.Spec.IsEnabled() || s.sm.Spec.KillSwitch || s.deleted() {
+		return wait{}, nil
 	}
 	for _, build := range []func(*v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error){capi.Bootstrap, capi.Infrastructure} {
 		object, err := build(s.sm)
@@ -28,11 +28,11 @@ func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) error {
 		}
 		if err := r.Client.Create(ctx, object.DeepCopy(), client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict)); err != nil {
 			if fault := refusalOf(s.sm, object, err); fault.Reason == v1alpha1.ReasonInvalidSpec || apierrors.IsInvalid(err) {
-				return fault
+				return wait{}, fault
 			}
 		}
 	}
-	return nil
+	return wait{}, nil
 }
 
 // refusalOf returns the Fault for an object that the API server did not create. An unknown field is

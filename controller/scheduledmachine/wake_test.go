@@ -11,7 +11,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
-func TestWakeAfter(t *testing.T) {
+func TestRequeueAfter(t *testing.T) {
 	ahead, far, past := metav1.NewTime(dusk.Add(time.Minute)), metav1.NewTime(dusk.Add(time.Hour)), metav1.NewTime(dusk.Add(-time.Hour))
 	deleting := func(s *scope) { s.sm.DeletionTimestamp = ptr.To(metav1.NewTime(dusk)) }
 	for name, tt := range map[string]struct {
@@ -20,17 +20,17 @@ func TestWakeAfter(t *testing.T) {
 	}{
 		"at the next edge":                       {func(s *scope) { s.sm.Status.NextCleanup = &ahead }, time.Minute},
 		"at the latest after the check interval": {func(s *scope) { s.sm.Status.NextCleanup = &far }, 5 * time.Minute},
-		"when a step requests it":                {func(s *scope) { s.sm.Status.NextCleanup = &ahead; s.requeueAfter(time.Second) }, time.Second},
+		"when a step requests it":                {func(s *scope) { s.sm.Status.NextCleanup = &ahead; s.wake = s.after(time.Second) }, time.Second},
 		"never":                                  {func(*scope) {}, 0},
 		"deleted, past the last known edge":      {func(s *scope) { s.sm.Status.NextCleanup = &past; deleting(s) }, 0},
-		"deleted, and a step waits":              {func(s *scope) { s.sm.Status.NextActivation = &past; deleting(s); s.requeueAfter(time.Second) }, time.Second},
+		"deleted, and a step waits":              {func(s *scope) { s.sm.Status.NextActivation = &past; deleting(s); s.wake = s.after(time.Second) }, time.Second},
 		"a fault":                                {func(s *scope) { s.fault = &Fault{Reason: v1alpha1.ReasonInvalidSchedule} }, faultRetryInterval},
-		"a fault, and a step that waits for it":  {func(s *scope) { s.fault = &Fault{}; s.requeueAfter(time.Second) }, time.Second},
+		"a fault, and a step that waits for it":  {func(s *scope) { s.fault = &Fault{}; s.wake = s.after(time.Second) }, time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, 0)
 			tt.change(s)
-			require.Equal(t, tt.want, s.wakeAfter())
+			require.Equal(t, tt.want, s.requeueAfter())
 		})
 	}
 }

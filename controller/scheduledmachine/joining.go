@@ -12,7 +12,6 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
 const (
@@ -28,60 +27,44 @@ const (
 	setupCheckInterval = 5 * time.Second
 )
 
-// reconcileJoin reports why a host does not join, and requests another attempt.
-func (r *Reconciler) reconcileJoin(ctx context.Context, s *scope) error {
-	if s.machine == nil && s.wanted() && !s.paused() {
-		return nil // not created yet, or not in the cache yet
-	}
-	if !s.joining() {
-		r.Joins.end(key(s.sm))
-		return nil
-	}
+// followJoin reads how the join goes, and frees its place in the join queue when it is over.
+func (r *Reconciler) followJoin(ctx context.Context, s *scope) (wait, error) {
 	if provisioned, _ := capi.InfrastructureReady(s.machine); provisioned {
 		r.Joins.end(key(s.sm)) // the provider's worker is free before the Node registers
 	}
 	if !capi.AsksHost(s.sm) || !capi.BootstrapDataReady(s.machine) {
-		return nil
+		return wait{}, nil
 	}
 	object, err := r.readInfrastructure(ctx, s)
 	if err != nil || object == nil {
-		return err
+		return wait{}, err
 	}
-	s.requeueAfter(joinCheckInterval)
-	failure := capi.FailureMessage(object)
-	if failure == "" {
-		if _, counted := r.Joins.state(key(s.sm)); counted {
-			s.requeueAfter(setupCheckInterval)
-		}
-		return nil
+	if failure := capi.FailureMessage(object); failure != "" {
+		r.Joins.end(key(s.sm))
+		return r.handleFailedJoin(ctx, s, object, failure)
 	}
-	r.Joins.end(key(s.sm))
-	return r.reconcileFailedJoin(ctx, s, object, failure)
+	if _, counted := r.Joins.state(key(s.sm)); counted {
+		return wait{until: s.after(setupCheckInterval)}, nil
+	}
+	return wait{until: s.after(joinCheckInterval)}, nil
 }
 
-// reconcileFailedJoin requests another attempt, or deletes a Machine that cannot join any more. The
-// next reconcile then creates it again. failure is the message of the last attempt.
-func (r *Reconciler) reconcileFailedJoin(ctx context.Context, s *scope, object *unstructured.Unstructured, failure string) error {
-	if ok, err := r.mayProceed(ctx, s); err != nil || !ok {
-		return err // the host was switched off before it joined
+// handleFailedJoin requests another attempt, or deletes a Machine that cannot join any more, so that
+// it is created again. failure is the message of the last attempt. It waits for a host that refuses,
+// because such a Machine is not broken.
+func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope, object *unstructured.Unstructured, failure string) (wait, error) {
+	result := wait{until: s.after(joinCheckInterval)}
+	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
+		return result, err // the host was switched off before it joined
 	}
 	if reason, refused := capi.JoinRefusal(failure); refused {
-		s.refusal = refusalMessage(reason)
+		result.reason, result.message = v1alpha1.ReasonHostRefuses, refusalMessage(reason)
 	}
-	if !s.answers || s.now.Sub(s.machine.GetCreationTimestamp().Time) > tokenLimit || capi.JoinCheckOutdated(s.sm, s.machine) {
+	if !s.host.Answers || s.machineAge() > tokenLimit || capi.JoinCheckOutdated(s.sm, s.machine) {
 		ctrl.LoggerFrom(ctx).Info("Creating the Machine again, because its host is given up, its join token expires, or spec.killIfCommands has changed")
-		return capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID())
+		return result, capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID())
 	}
-	return r.retryJoin(ctx, s, object)
-}
-
-// joining reports whether the Machine exists and its Node has not registered yet.
-func (s *scope) joining() bool {
-	if s.machine == nil || s.paused() || !s.wanted() || s.machine.GetDeletionTimestamp() != nil {
-		return false
-	}
-	_, joined := capi.NodeRef(s.machine)
-	return !joined
+	return result, r.retryJoin(ctx, s, object)
 }
 
 func refusalMessage(reason capi.JoinRefusalReason) string {
@@ -108,23 +91,4 @@ func (r *Reconciler) retryJoin(ctx context.Context, s *scope, object *unstructur
 		return fmt.Errorf("requesting another join attempt of %s %s: %w", object.GetKind(), object.GetName(), err)
 	}
 	return nil
-}
-
-// readInfrastructure returns the Machine's infrastructure object from the API server, or nil.
-func (r *Reconciler) readInfrastructure(ctx context.Context, s *scope) (*unstructured.Unstructured, error) {
-	object, err := capi.InfrastructureOf(s.sm, s.machine)
-	if err != nil {
-		return nil, nil //nolint:nilerr // creating it has reported the error
-	}
-	return capi.GetOwned(ctx, r.Live, s.sm, s.machine, object)
-}
-
-// takeTurn reports whether the host may join now. Otherwise it waits for its turn.
-func (r *Reconciler) takeTurn(s *scope) bool {
-	if r.Joins.begin(key(s.sm), queueing.PriorityOf(s.sm), s.now) {
-		return true
-	}
-	s.leaving = "Waiting for other hosts to join first (--max-joins)"
-	s.requeueAfter(joinTurnInterval)
-	return false
 }

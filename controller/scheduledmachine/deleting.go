@@ -3,6 +3,7 @@ package scheduledmachine
 import (
 	"context"
 	"errors"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -13,21 +14,52 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
+// stuckCheckInterval is the interval at which a stuck deletion is checked. The infrastructure
+// object is not watched.
+const stuckCheckInterval = 30 * time.Second
+
+// awaitDeletion returns why a deleted Machine still exists.
+func (r *Reconciler) awaitDeletion(ctx context.Context, s *scope) (wait, error) {
+	infrastructure, err := capi.GetStuckInfrastructure(ctx, r.Live, s.sm, s.machine, s.now)
+	if err != nil {
+		return wait{}, err
+	}
+	holdup := capi.ExplainDeletion(s.sm, s.machine, s.cluster, infrastructure)
+	until := s.machine.GetDeletionTimestamp().Add(capi.StuckDelay)
+	if s.reached(until) {
+		until = s.after(stuckCheckInterval)
+	}
+	return wait{reason: holdup.Reason, message: holdup.Message, until: until}, nil
+}
+
+// awaitPreviousMachine is awaitDeletion for a machine that is due.
+func (r *Reconciler) awaitPreviousMachine(ctx context.Context, s *scope) (wait, error) {
+	result, err := r.awaitDeletion(ctx, s)
+	result.message = "The previous Machine is still being deleted. " + result.message
+	return result, err
+}
+
+// leaveToEmergency leaves the removal and the status to package emergency.
+func leaveToEmergency(_ context.Context, s *scope) (wait, error) {
+	s.finished = true
+	return wait{}, nil
+}
+
 // finalize removes the finalizer when the Machine no longer exists. Before that it deletes the
 // objects of an interrupted creation.
-func (r *Reconciler) finalize(ctx context.Context, s *scope) error {
+func (r *Reconciler) finalize(ctx context.Context, s *scope) (wait, error) {
 	if left, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm)); err != nil || left != nil && capi.OwnedBy(left, s.sm) {
-		return err
+		return wait{}, err
 	}
 	if err := r.deleteOrphans(ctx, s); err != nil {
-		return err
+		return wait{}, err
 	}
 	updated := s.sm.DeepCopy()
 	if !controllerutil.RemoveFinalizer(updated, v1alpha1.Finalizer) {
-		return nil
+		return wait{}, nil
 	}
 	s.finished = true
-	return client.IgnoreNotFound(r.Client.Patch(ctx, updated, client.MergeFromWithOptions(s.sm, client.MergeFromWithOptimisticLock{})))
+	return wait{}, client.IgnoreNotFound(r.Client.Patch(ctx, updated, client.MergeFromWithOptions(s.sm, client.MergeFromWithOptimisticLock{})))
 }
 
 // deleteOrphans deletes the ScheduledMachine's bootstrap and infrastructure objects that no

@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -64,7 +63,7 @@ func annotated(u *unstructured.Unstructured, key string) {
 }
 
 // Each message ends with what the user can do.
-func TestAwaitMachine_ReportsCause(t *testing.T) {
+func TestAwaitDeletion_ReportsCause(t *testing.T) {
 	for name, tt := range map[string]struct {
 		later        time.Duration
 		change       func(*scope, *unstructured.Unstructured)
@@ -110,41 +109,14 @@ func TestAwaitMachine_ReportsCause(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, infrastructure := deleted(t, tt.later)
 			tt.change(s, infrastructure)
-			require.NoError(t, (&Reconciler{Live: fakeReader{infrastructure}}).awaitMachine(t.Context(), s))
-			require.Equal(t, tt.reason, s.progress.reason)
-			require.Contains(t, s.progress.message, tt.says)
-			require.Equal(t, tt.stuck, s.progress.stuck)
-			require.Equal(t, tt.wake, s.wake)
-		})
-	}
-}
-
-func TestAwaitMachine_IgnoresMachineThatIsNotDeleted(t *testing.T) {
-	s := shuttingDown(t, 0)
-	require.NoError(t, (&Reconciler{Live: fakeReader{}}).awaitMachine(t.Context(), s))
-	require.Nil(t, s.progress)
-	s.machine = nil
-	require.NoError(t, (&Reconciler{Live: fakeReader{}}).awaitMachine(t.Context(), s), "no error if the Machine no longer exists")
-}
-
-// The message of a machine whose schedule is open and that waits for its Cluster.
-func TestPending_ReportsStateOfCluster(t *testing.T) {
-	for name, tt := range map[string]struct {
-		change func(*scope)
-		says   string
-	}{
-		"nothing": {func(*scope) {}, "Creating the Machine"},
-		"missing": {func(s *scope) { s.cluster = nil }, "Cluster child does not exist; the Machine is created when it does"},
-		"leaving": {func(s *scope) { s.cluster.SetDeletionTimestamp(ptr.To(metav1.NewTime(dusk))) }, "Cluster child is being deleted; no Machine is created for it"},
-		"paused":  {func(s *scope) { annotated(s.cluster, "cluster.x-k8s.io/paused") }, "Cluster child is paused, so no machine is created. It continues when"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := shuttingDown(t, 0)
-			s.machine, s.sm.Status.InSchedule = nil, true
-			tt.change(s)
-			phase, message := s.phase()
-			require.Equal(t, v1alpha1.PhasePending, phase)
-			require.Contains(t, message, tt.says)
+			result, err := (&Reconciler{Live: fakeReader{infrastructure}}).awaitDeletion(t.Context(), s)
+			require.NoError(t, err)
+			require.Equal(t, tt.reason, result.reason)
+			require.Contains(t, result.message, tt.says)
+			require.Equal(t, tt.wake, result.until.Sub(s.now))
+			stuck, err := capi.GetStuckInfrastructure(t.Context(), fakeReader{infrastructure}, s.sm, s.machine, s.now)
+			require.NoError(t, err)
+			require.Equal(t, tt.stuck, capi.ExplainDeletion(s.sm, s.machine, s.cluster, stuck).Stuck)
 		})
 	}
 }

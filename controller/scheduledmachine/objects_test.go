@@ -128,13 +128,13 @@ func TestEnsure_ReplacesObjectOfEarlierTemplate(t *testing.T) {
 			server := &fakeClient{object: there}
 			tt.there(server, there)
 			s, object := newScopeWithTemplate(t, tt.wanted)
-			ready, err := (&Reconciler{Client: server, Live: server}).ensure(t.Context(), s, object)
+			obstacle, err := (&Reconciler{Client: server, Live: server}).ensure(t.Context(), s, object)
 			if tt.fails != nil {
 				require.True(t, tt.fails(err), "%v", err)
 			} else {
 				require.NoError(t, err)
 			}
-			require.Equal(t, tt.ready, ready)
+			require.Equal(t, tt.ready, err == nil && obstacle == "")
 			require.EqualValues(t, tt.uid, server.object.GetUID())
 		})
 	}

@@ -3,6 +3,7 @@ package scheduledmachine
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -31,7 +32,7 @@ func shuttingDown(t *testing.T, later time.Duration) *scope {
 	sm.Spec.ClusterName = "child"
 	sm.Spec.GracefulShutdownTimeout, sm.Spec.NodeDrainTimeout = "5m", "10m"
 	sm.Spec.BootstrapSpec.Kind, sm.Spec.InfrastructureSpec.Kind = "K0sWorkerConfig", "RemoteMachine"
-	s := &scope{sm: sm, now: dusk.Add(later), childErr: errors.New("it does not answer")}
+	s := &scope{sm: sm, before: sm.DeepCopy(), now: dusk.Add(later), childErr: errors.New("it does not answer")}
 	s.machine = capi.Machine(sm, capi.V1Beta2)
 	s.machine.SetUID("m-1")
 	require.NoError(t, unstructured.SetNestedField(s.machine.Object, "ws-1", "status", "nodeRef", "name"))
@@ -97,13 +98,13 @@ func TestAwaitGrace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, tt.later)
 			tt.change(s)
-			over, err := (&Reconciler{}).awaitGrace(t.Context(), s)
+			result, err := (&Reconciler{}).awaitGrace(t.Context(), s)
 			require.NoError(t, err)
-			require.Equal(t, tt.over, over)
-			require.Equal(t, tt.wake, s.wake)
-			if !over {
-				require.Equal(t, &progress{reason: v1alpha1.ReasonGracePeriod,
-					message: "The drain of Node ws-1 begins at 18:05:00Z, after spec.gracefulShutdownTimeout"}, s.progress)
+			require.Equal(t, tt.over, result.message == "")
+			require.Equal(t, tt.wake, max(result.until.Sub(s.now), 0))
+			if !tt.over {
+				require.Equal(t, v1alpha1.ReasonGracePeriod, result.reason)
+				require.Equal(t, "The drain of Node ws-1 begins at 18:05:00Z, after spec.gracefulShutdownTimeout", result.message)
 			}
 		})
 	}
@@ -134,13 +135,13 @@ func TestDrain_EndsAtTimeoutWhileChildIsUnreachable(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, tt.later)
 			tt.change(s)
-			over, err := (&Reconciler{}).drain(t.Context(), s)
+			result, err := (&Reconciler{}).drain(t.Context(), s)
 			require.NoError(t, err)
-			require.Equal(t, tt.over, over)
-			require.Equal(t, tt.wake, s.wake)
-			if !over {
-				require.Equal(t, v1alpha1.ReasonNotConnected, s.progress.reason)
-				require.Equal(t, "Node ws-1 cannot be drained: it does not answer", s.progress.message)
+			require.Equal(t, tt.over, result.message == "")
+			require.Equal(t, tt.wake, max(result.until.Sub(s.now), 0))
+			if !tt.over {
+				require.Equal(t, v1alpha1.ReasonNotConnected, result.reason)
+				require.Equal(t, "Node ws-1 cannot be drained: it does not answer", result.message)
 				require.NotNil(t, s.sm.Status.Shutdown.DrainStartedAt)
 			}
 		})
@@ -160,14 +161,14 @@ func TestAwaitBootstrapData_HasLimit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, tt.later)
 			require.NoError(t, unstructured.SetNestedField(s.machine.Object, tt.data, "spec", "bootstrap", "dataSecretName"))
-			over, err := awaitBootstrapData(t.Context(), s)
+			result, err := awaitBootstrapData(t.Context(), s)
 			require.NoError(t, err)
-			require.Equal(t, tt.over, over)
-			if !over {
-				require.Equal(t, v1alpha1.ReasonWaitingForBootstrap, s.progress.reason)
-				require.Contains(t, s.progress.message, "Waiting for the bootstrap data of K0sWorkerConfig ws-1")
-				require.Contains(t, s.progress.message, "deleted at 18:10:00Z in any case")
-				require.Equal(t, time.Minute, s.wake)
+			require.Equal(t, tt.over, result.message == "")
+			if !tt.over {
+				require.Equal(t, v1alpha1.ReasonWaitingForBootstrap, result.reason)
+				require.Contains(t, result.message, "Waiting for the bootstrap data of K0sWorkerConfig ws-1")
+				require.Contains(t, result.message, "deleted at 18:10:00Z in any case")
+				require.Equal(t, s.after(time.Minute), result.until)
 			}
 		})
 	}
@@ -184,15 +185,15 @@ func TestReportDrain_ReportsTimeoutOnce(t *testing.T) {
 	const gone = "Warning DrainTimedOut The drain of Node ws-1 timed out, and its Machine is deleted with the remaining pods"
 	for name, tt := range map[string]struct {
 		drained metrics.Drain
-		last    progress
+		last    wait
 		want    sent
 	}{
-		"with pods left":            {metrics.DrainTimedOut, progress{reason: v1alpha1.ReasonDraining, message: "pods left: 2"}, sent{gone + ". Last seen: pods left: 2"}},
-		"child cluster unreachable": {metrics.DrainTimedOut, progress{reason: v1alpha1.ReasonNotConnected, message: "no answer"}, sent{gone + ". Last seen: no answer"}},
-		"never checked":             {metrics.DrainTimedOut, progress{reason: v1alpha1.ReasonGracePeriod, message: "grace"}, sent{gone}},
-		"Machine already deleted":   {metrics.DrainTimedOut, progress{reason: v1alpha1.ReasonMachineDeleting, message: "deleting"}, nil},
-		"drained":                   {metrics.Drained, progress{reason: v1alpha1.ReasonDraining, message: "pods left: 2"}, nil},
-		"without a drain":           {"", progress{reason: v1alpha1.ReasonGracePeriod}, nil},
+		"with pods left":            {metrics.DrainTimedOut, wait{reason: v1alpha1.ReasonDraining, message: "pods left: 2"}, sent{gone + ". Last seen: pods left: 2"}},
+		"child cluster unreachable": {metrics.DrainTimedOut, wait{reason: v1alpha1.ReasonNotConnected, message: "no answer"}, sent{gone + ". Last seen: no answer"}},
+		"never checked":             {metrics.DrainTimedOut, wait{reason: v1alpha1.ReasonGracePeriod, message: "grace"}, sent{gone}},
+		"Machine already deleted":   {metrics.DrainTimedOut, wait{reason: v1alpha1.ReasonMachineDeleting, message: "deleting"}, nil},
+		"drained":                   {metrics.Drained, wait{reason: v1alpha1.ReasonDraining, message: "pods left: 2"}, nil},
+		"without a drain":           {"", wait{reason: v1alpha1.ReasonGracePeriod}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, time.Hour)
@@ -209,13 +210,12 @@ func TestReportDrain_ReportsTimeoutOnce(t *testing.T) {
 
 // A text of the child cluster that is too long would make the API server reject every update of the
 // status.
-func TestWait_TruncatesMessage(t *testing.T) {
-	s := &scope{sm: &v1alpha1.ScheduledMachine{}}
-	long := make([]byte, 100_000)
-	for i := range long {
-		long[i] = "é"[i%2]
+func TestStatus_TruncatesMessage(t *testing.T) {
+	s := shuttingDown(t, 0)
+	s.waiting = wait{reason: v1alpha1.ReasonDraining, message: "x" + strings.Repeat("é", 50_000)}
+	s.show()
+	for _, message := range []string{s.sm.Status.Message, s.condition(v1alpha1.ConditionShuttingDown).message} {
+		require.Len(t, message, messageLimit-1)
+		require.NotContains(t, message, "\uFFFD")
 	}
-	s.wait(v1alpha1.ReasonDraining, "x%s", long)
-	require.Len(t, s.progress.message, messageLimit-1)
-	require.NotContains(t, s.progress.message, "\uFFFD")
 }

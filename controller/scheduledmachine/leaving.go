@@ -3,16 +3,15 @@ package scheduledmachine
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/events"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 )
@@ -21,18 +20,24 @@ import (
 // never creates it must not block the deletion.
 const bootstrapLimit = 10 * time.Minute
 
-// step is one step of a shutdown. If it is not over, it has called scope.wait.
-type step func(context.Context, *scope) (over bool, err error)
-
-// shutDown drains the Node and deletes the Machine, as far as possible in this reconcile.
-func (r *Reconciler) shutDown(ctx context.Context, s *scope) error {
+// recordShutdown begins or continues the shutdown, and requeues it for when it is expedited.
+func recordShutdown(_ context.Context, s *scope) (wait, error) {
 	s.beginShutdown()
-	for _, run := range []step{r.releasePods, r.awaitGrace, r.drain, awaitVolumes, awaitBootstrapData, r.awaitHost, markRemainingPods, r.deleteMachine} {
-		if over, err := run(ctx, s); err != nil || !over {
-			return err
-		}
+	return wait{until: s.expeditedFrom()}, nil
+}
+
+// expeditedFrom returns the time from which the shutdown has no grace period and a short drain, or
+// the zero time. That applies to a replacement, and if the agent is lost during an ordinary
+// shutdown, which may take days.
+func (s *scope) expeditedFrom() time.Time {
+	switch {
+	case s.replacing():
+		return s.now
+	case !s.unarmed() || s.predatesAgentCheck():
+		return time.Time{}
 	}
-	return nil
+	since := []time.Time{s.since(v1alpha1.ConditionAgentReady), agentconfig.TaintedAt(s.node)}
+	return slices.MaxFunc(since, time.Time.Compare).Add(agentTimeout)
 }
 
 // beginShutdown creates the record of this Machine's shutdown if there is none. Times in the
@@ -61,49 +66,58 @@ func (s *scope) beginShutdown() {
 
 // awaitGrace waits for gracefulShutdownTimeout, and cordons the Node, so that no pod starts that
 // would be evicted minutes later. A Machine without a Node is removed without that wait.
-func (r *Reconciler) awaitGrace(ctx context.Context, s *scope) (bool, error) {
+func (r *Reconciler) awaitGrace(ctx context.Context, s *scope) (wait, error) {
 	node, joined := capi.NodeRef(s.machine)
 	end := s.sm.Status.Shutdown.StartedAt.Add(timeout(s.sm.Spec.GracefulShutdownTimeout))
-	if !joined || s.clusterLeaves() || s.hurries() || s.over(end) {
-		return true, nil
+	if !joined || s.clusterDeleted() || s.reached(s.expeditedFrom()) || s.reached(end) {
+		return wait{}, nil
 	}
-	s.wait(v1alpha1.ReasonGracePeriod, "The drain of Node %s begins at %s, after spec.gracefulShutdownTimeout", node, clock(end))
+	grace := wait{reason: v1alpha1.ReasonGracePeriod, until: end,
+		message: fmt.Sprintf("The drain of Node %s begins at %s, after spec.gracefulShutdownTimeout", node, clock(end))}
 	if r.LateCordon || s.node == nil {
-		return false, nil
+		return grace, nil
 	}
 	if err := r.cordon(ctx, s); errors.Is(err, errStoring) {
-		return false, err
+		return wait{}, err
 	} else if err != nil {
-		s.requeueAfter(drainRetryInterval) // the drain reports an error that persists
+		grace.until = s.next(end, s.after(drainRetryInterval)) // the drain reports an error that persists
 	}
-	return false, nil
+	return grace, nil
 }
 
 // awaitBootstrapData delays the deletion until the Machine has bootstrap data, without which the
 // provider cannot clean up.
-func awaitBootstrapData(_ context.Context, s *scope) (bool, error) {
+func awaitBootstrapData(_ context.Context, s *scope) (wait, error) {
 	end := s.sm.Status.Shutdown.StartedAt.Add(bootstrapLimit)
-	if capi.BootstrapDataReady(s.machine) || s.over(end) {
-		return true, nil
+	if capi.BootstrapDataReady(s.machine) || s.reached(end) {
+		return wait{}, nil
 	}
-	s.wait(v1alpha1.ReasonWaitingForBootstrap, "Waiting for the bootstrap data of %s %s, because the provider cannot delete its %s without it. "+
-		"The Machine is deleted at %s in any case", s.sm.Spec.BootstrapSpec.Kind, s.sm.Name, s.sm.Spec.InfrastructureSpec.Kind, clock(end))
-	return false, nil
+	return wait{reason: v1alpha1.ReasonWaitingForBootstrap, until: end, message: fmt.Sprintf(
+		"Waiting for the bootstrap data of %s %s, because the provider cannot delete its %s without it. The Machine is deleted at %s in any case",
+		s.sm.Spec.BootstrapSpec.Kind, s.sm.Name, s.sm.Spec.InfrastructureSpec.Kind, clock(end))}, nil
+}
+
+// awaitHost delays the deletion of the Machine until its host answers, because a host that is off
+// cannot be cleaned. If the Cluster is being deleted, it does not wait.
+func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (wait, error) {
+	if s.clusterDeleted() {
+		return wait{}, nil
+	}
+	return r.probeHost(ctx, s)
 }
 
 // deleteMachine deletes the Machine, unless the ScheduledMachine has changed since it was read.
-func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) (bool, error) {
+func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) (wait, error) {
 	same, err := r.isUnchanged(ctx, s)
 	if err != nil || !same {
-		return false, err
+		return wait{}, err
 	}
 	if err := capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID()); err != nil {
-		return false, err
+		return wait{}, err
 	}
 	ctrl.LoggerFrom(ctx).Info("Machine deleted")
 	r.reportDrain(s)
-	s.wait(v1alpha1.ReasonMachineDeleting, "%s", capi.AwaitingMachine)
-	return true, nil
+	return wait{reason: v1alpha1.ReasonMachineDeleting, message: capi.AwaitingMachine}, nil
 }
 
 // reportDrain records the result of the drain once. If the condition ShuttingDown already has the
@@ -125,38 +139,6 @@ func (r *Reconciler) reportDrain(s *scope) {
 	events.DrainTimedOut(r.Events, s.sm, name, last.message)
 }
 
-// cancelShutdown cancels a shutdown when the schedule opens again, or when a silent host is back.
-func (r *Reconciler) cancelShutdown(ctx context.Context, s *scope) error {
-	if s.isOutOfTouch() {
-		return r.awaitSilentHost(ctx, s)
-	}
-	if s.sm.Status.Shutdown == nil {
-		return s.returnRestoredNode(ctx)
-	}
-	if _, joined := capi.NodeRef(s.machine); joined && (s.child == nil || s.condition(v1alpha1.ConditionNodeIdentityMismatch).status == metav1.ConditionTrue) {
-		return nil // retried when the child cluster is reachable and the Node's identity is clear
-	}
-	if s.node != nil {
-		if err := r.uncordon(ctx, s); err != nil && (apierrors.IsConflict(err) || !childcluster.Moved(err)) {
-			return err
-		}
-	}
-	s.sm.Status.Shutdown = nil
-	return nil
-}
-
-// uncordon removes the shutdown's cordon and out-of-service taint from the Node.
-func (r *Reconciler) uncordon(ctx context.Context, s *scope) error {
-	ours := s.node.UID == s.sm.Status.Shutdown.CordonedNodeUID
-	switch {
-	case drain.IsOutOfService(s.node):
-		return drain.ReturnToService(ctx, s.child, s.node, s.node.Spec.Unschedulable && !ours)
-	case ours:
-		return drain.Cordon(ctx, s.child, s.node, false)
-	}
-	return nil
-}
-
 // timeout parses a timeout of the spec. The API server rejects invalid values, but older objects
 // may have them; they get the default.
 func timeout(t v1alpha1.Timeout) time.Duration {
@@ -165,20 +147,4 @@ func timeout(t v1alpha1.Timeout) time.Duration {
 		return 5 * time.Minute
 	}
 	return d
-}
-
-// over reports whether a time has passed. If not, it requeues for that time.
-func (s *scope) over(end time.Time) bool {
-	if !s.now.Before(end) {
-		return true
-	}
-	s.requeueAfter(end.Sub(s.now))
-	return false
-}
-
-func clock(t time.Time) string { return t.UTC().Format("15:04:05Z") }
-
-// microtime truncates a time to the precision of the API server.
-func microtime(t time.Time) metav1.MicroTime {
-	return metav1.NewMicroTime(t.Truncate(time.Microsecond))
 }

@@ -1,0 +1,100 @@
+package scheduledmachine
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/queueing"
+)
+
+// creatingMessage is the message while nothing delays the Machine.
+const creatingMessage = "Creating the Machine"
+
+// awaitCluster waits for the Cluster, without which Cluster API could not delete a Machine.
+func (r *Reconciler) awaitCluster(_ context.Context, s *scope) (wait, error) {
+	switch name := s.sm.Spec.ClusterName; {
+	case s.cluster == nil:
+		return wait{message: "Cluster " + name + " does not exist; the Machine is created when it does"}, nil
+	case s.clusterDeleted():
+		r.Joins.end(key(s.sm))
+		return wait{message: "Cluster " + name + " is being deleted; no Machine is created for it"}, nil
+	}
+	return wait{}, nil
+}
+
+// awaitTurn keeps a machine waiting that is in the join queue already. It needs no request and no
+// probe, because hundreds may wait.
+func (r *Reconciler) awaitTurn(_ context.Context, s *scope) (wait, error) {
+	if queued, _ := r.Joins.state(key(s.sm)); queued {
+		return r.takeTurn(s), nil
+	}
+	return wait{}, nil
+}
+
+// takeTurn returns the zero wait if the host may join now. Otherwise the machine is queued.
+func (r *Reconciler) takeTurn(s *scope) wait {
+	if r.Joins.begin(key(s.sm), queueing.PriorityOf(s.sm), s.now) {
+		return wait{}
+	}
+	return wait{message: "Waiting for other hosts to join first (--max-joins)", until: s.after(joinTurnInterval)}
+}
+
+// leaveJoinQueue frees the place of a machine that is not going to join.
+func (r *Reconciler) leaveJoinQueue(_ context.Context, s *scope) (wait, error) {
+	if state := s.state(); state != waitingToJoin && state != joining || s.paused() {
+		r.Joins.end(key(s.sm))
+	}
+	return wait{}, nil
+}
+
+// createMachine creates the Machine if the API server has none; see the package comment.
+func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) {
+	if taken, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm)); err != nil || taken != nil {
+		return wait{message: creatingMessage}, err // the Machine is not in the cache yet
+	}
+	before := s.sm.Status.LastScheduledTime
+	result, err := r.createOnFreeHost(ctx, s)
+	if _, counted := r.Joins.state(key(s.sm)); counted && s.sm.Status.LastScheduledTime == before {
+		r.Joins.end(key(s.sm)) // no Machine was created
+	}
+	return result, err
+}
+
+// createOnFreeHost creates the objects if the host answers, is not in use, and has its turn.
+func (r *Reconciler) createOnFreeHost(ctx context.Context, s *scope) (wait, error) {
+	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
+		return away, err
+	}
+	if address := addressOf(s.sm); address != "" {
+		if _, busy := r.creating.LoadOrStore(address, true); busy {
+			return wait{message: cmp.Or(s.keep(v1alpha1.ConditionAddressInUse).message, creatingMessage), until: s.after(time.Second)}, nil
+		}
+		defer r.creating.Delete(address)
+		if inUse, err := r.awaitAddress(ctx, s, address); err != nil || inUse.message != "" {
+			return inUse, err
+		}
+	}
+	if same, err := r.isUnchanged(ctx, s); err != nil || !same {
+		return wait{message: creatingMessage}, err
+	}
+	if queued := r.takeTurn(s); queued.message != "" {
+		return queued, nil
+	}
+	return r.createObjects(ctx, s)
+}
+
+// isUnchanged reports whether the API server has the same ScheduledMachine that this reconcile
+// decided on. If not, its watch event triggers the next reconcile.
+func (r *Reconciler) isUnchanged(ctx context.Context, s *scope) (bool, error) {
+	live := &v1alpha1.ScheduledMachine{}
+	if err := r.Live.Get(ctx, key(s.sm), live); err != nil {
+		return false, client.IgnoreNotFound(err)
+	}
+	return live.UID == s.sm.UID && live.Generation == s.sm.Generation &&
+		live.Status.Reclaim.Holds() == s.sm.Status.Reclaim.Holds(), nil
+}
