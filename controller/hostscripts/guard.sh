@@ -1,8 +1,9 @@
 #!/bin/sh
-# Cleans a lent host that k0smotron does not clean, for example after a power cut or a change of its
-# address. An API server that does not answer is never a reason.
+# Cleans a lent host that k0smotron does not clean: after a power cut or a change of its address, or
+# when the owner needs it and the controller does not act. An API server that does not answer is no
+# reason by itself.
 # Usage: guard.sh watch|before-k0s [ROOT]. ROOT replaces / in tests.
-# shellcheck source-path=SCRIPTDIR disable=SC2031
+# shellcheck source-path=SCRIPTDIR disable=SC2030,SC2031
 here=${0%/*} root=${2-} in_guard=true
 . "$here/clean.sh"
 . "$here/files.sh"
@@ -11,17 +12,24 @@ machine=$(recorded machine)
 
 # Seconds between two checks, before and after the Node has registered.
 JOIN_INTERVAL=2 INTERVAL=10
-# Seconds for which a deleted Node leaves the clean-up to k0smotron.
+# Seconds for which the clean-up is left to k0smotron, and in which the agent can store its request.
 GONE_DELAY=20
 # Seconds until a kubelet with a credential must have registered, and until k0s must be installed.
 REGISTER_LIMIT=600 INSTALL_LIMIT=1800
+# Seconds for which the API server may reject the kubelet's credential, and have a certificate that
+# the kubelet does not trust. The latter is also what a captive portal looks like.
+REJECTED_LIMIT=300 UNTRUSTED_LIMIT=3600
 
 setting() { sed -n "s/^ *$1: //p" "$data_dir/kubelet.conf"; }
 
 # pem KEY prints the path of a certificate or key of the kubelet. Its kubeconfig has a path or data.
 pem() {
-  setting "$1" | grep . && return
-  setting "$1-data" | base64 -d >"$record/$1.$$" && echo "$record/$1.$$"
+  file=$(setting "$1")
+  if [ -z "$file" ]; then
+    file=$record/$1.$$
+    setting "$1-data" | base64 -d >"$file"
+  fi
+  printf '%s\n' "$file"
 }
 
 # get PATH prints the answer of the API server. curl is cheaper than the kubectl in k0s, but optional.
@@ -37,43 +45,76 @@ get() {
 
 # node_name prints the name of the Node. The owner can rename the host while it is lent.
 node_name() {
-  { printf '%s\n' "$words" | sed -n 's/.*--hostname-override=\([^\\ "]*\).*/\1/p' | grep . || recorded hostname | tail -n 1; } | tr '[:upper:]' '[:lower:]'
+  name=$(printf '%s\n' "$words" | sed -n 's/.*--hostname-override=\([^\\ "]*\).*/\1/p')
+  if [ -z "$name" ]; then
+    name=$(recorded hostname | tail -n 1)
+  fi
+  printf '%s\n' "$name" | tr '[:upper:]' '[:lower:]'
 }
 
-# observe sets node to uninstalled, unknown, rejected, missing, present or replaced. It stores
-# the first UID.
+# is_installed reports whether k0s is installed for this Machine, and reads its unit.
+is_installed() { read_unit && [ -e "$unit" ] && [ "$owner" = "$machine" ]; }
+
+# observe sets node to uninstalled, unknown, rejected, untrusted, missing, present or replaced.
 observe() {
-  node=uninstalled
-  read_unit && [ -e "$unit" ] && [ "$owner" = "$machine" ] || return 0
-  [ -s "$record/unit" ] || cp "$unit" "$record/unit"
+  if ! is_installed; then
+    node=uninstalled
+    return
+  fi
+  if [ ! -s "$record/unit" ]; then
+    cp "$unit" "$record/unit"
+  fi
   node=unknown
-  [ -s "$data_dir/kubelet.conf" ] || return 0
-  remove_token
+  if [ -s "$data_dir/kubelet.conf" ]; then
+    remove_token
+    read_node
+  fi
+}
+
+read_node() {
   name=$(node_name)
   answer=$(get "/api/v1/nodes/$name?pretty=false")
   case $answer in
-    '{"kind":"Node",'*'"uid":"'*'"'*) uid=${answer#*\"uid\":\"} uid=${uid%%\"*} ;;
-    '{"kind":"Status",'*"nodes \\\"$name\\\" not found"* | *"(NotFound): nodes \"$name\" not found") node=missing && return ;;
-    *'"code":40'[13]* | *"(Unauthorized)"* | *"must be logged in"* | *"(Forbidden)"* | *x509:*) node=rejected && return ;;
-    *) return ;;
+    '{"kind":"Node",'*'"uid":"'*'"'*) compare_uid ;;
+    '{"kind":"Status",'*"nodes \\\"$name\\\" not found"* | *"(NotFound): nodes \"$name\" not found") node=missing ;;
+    *'"code":40'[13]* | *"(Unauthorized)"* | *"must be logged in"* | *"(Forbidden)"*) node=rejected ;;
+    *x509:*) node=untrusted ;;
   esac
-  [ -s "$record/node" ] || { echo "$uid" >"$record/node" && limit 5 sync "$record/node"; }
+}
+
+# compare_uid compares the Node in the answer with the first one, whose UID it stores.
+compare_uid() {
+  uid=${answer#*\"uid\":\"}
+  uid=${uid%%\"*}
+  if [ ! -s "$record/node" ]; then
+    echo "$uid" >"$record/node"
+    limit 5 sync "$record/node"
+  fi
   node=present
-  [ ! -s "$record/node" ] || [ "$(cat "$record/node")" = "$uid" ] || node=replaced
+  if [ -s "$record/node" ] && [ "$(cat "$record/node")" != "$uid" ]; then
+    node=replaced
+  fi
 }
 
 # follow_profile lets cgroupRoot and systemReserved of a worker profile take effect, which the flags
 # of the join would override. The profile is not on the host before k0s has started.
 follow_profile() {
-  [ ! -e "$record/profile-read" ] && [ -n "$(profile)" ] || return 0
+  if [ -e "$record/profile-read" ] || [ -z "$(profile)" ]; then
+    return
+  fi
   edit='' slice=$(recorded slice) memory=memory=$(recorded reserved)
   if [ -n "$slice" ] && profile | grep -q '^cgroupRoot: /.'; then
     edit="s|--[a-z-]*cgroup[a-z-]*=/${slice}[^\\\\ ]*||g;"
     rm -f "$drop_ins/10-5spot-priority.conf"
   fi
   pairs=$(profile | sed -n '/^systemReserved:/,/^[^ ]/s/^  \([a-z-]*\): "*\([0-9A-Za-z.]*\)"*$/\1=\2,/p' | tr -d '\n')
-  if [ -n "$(recorded reserve)" ]; then merged=$pairs$memory; else merged=$memory,${pairs%,}; fi
-  [ -z "$pairs" ] || edit="$edit s|--system-reserved=$memory |--system-reserved=$merged |"
+  merged=$memory,${pairs%,}
+  if [ -n "$(recorded reserve)" ]; then
+    merged=$pairs$memory
+  fi
+  if [ -n "$pairs" ]; then
+    edit="$edit s|--system-reserved=$memory |--system-reserved=$merged |"
+  fi
   if [ -n "$edit" ] && [ "$(sed "$edit" "$unit")" != "$words" ]; then
     echo "Restarting k0s with the cgroupRoot and systemReserved of its worker profile"
     stop_k0s
@@ -84,16 +125,50 @@ follow_profile() {
   touch "$record/profile-read"
 }
 
+agent_has_failed() {
+  ! system systemctl --quiet is-active 5spot-reclaim-agent && system systemctl --quiet is-enabled 5spot-reclaim-agent
+}
+
 # owner_is_unheard reports whether a listed program runs while the agent cannot request the removal,
-# because it has failed or its credential is rejected.
+# because it has failed or its credential does not work.
 owner_is_unheard() {
   agent=$root/usr/local/bin/5spot-reclaim-agent
-  [ -x "$agent" ] || return 1
-  if [ "$node" != rejected ]; then
-    ! system systemctl --quiet is-active 5spot-reclaim-agent && system systemctl --quiet is-enabled 5spot-reclaim-agent || return 1
+  if [ ! -x "$agent" ]; then
+    return 1
+  fi
+  if [ "$node" != rejected ] && [ "$node" != untrusted ] && ! agent_has_failed; then
+    return 1
   fi
   limit 20 "$agent" check >/dev/null 2>&1
   [ $? = 3 ]
+}
+
+# end_pods kills the pods and stops k0s, which the file "leaving" keeps from starting again. It
+# deletes nothing: until watch cleans the host, the agent can still store its request.
+end_pods() {
+  if [ -e "$record/leaving" ] || ! is_installed; then
+    return
+  fi
+  each_pod_cgroup kill_cgroup
+  printf 'Ending the pods, because the controller has not acted on a request: %s\n' "$1"
+  touch "$record/leaving"
+  end_idle
+  stop_k0s
+} </dev/null
+
+# listen waits for signals of the agent, which are lines in a named pipe. It has a process of its
+# own, because watch can wait for the API server for a long time.
+listen() {
+  while IFS= read -r reason; do
+    end_pods "$reason"
+  done <>"$record/reclaim"
+}
+
+start_listening() {
+  if [ -p "$record/reclaim" ] || mkfifo -m 600 "$record/reclaim"; then
+    listen &
+    trap 'kill $!' EXIT
+  fi
 }
 
 leave() {
@@ -102,24 +177,61 @@ leave() {
   exit
 }
 
+# leave_after SECONDS REASON leaves if node has had its value for that long.
+leave_after() {
+  if [ "$waited" -ge "$1" ]; then
+    leave "$2"
+  fi
+}
+
+# decide leaves if there is a reason, and otherwise sets the pause until the next check.
+decide() {
+  pause=$INTERVAL
+  if [ -s "$record/node" ]; then
+    REGISTER_LIMIT=$GONE_DELAY
+  elif [ "$waited" -lt $REGISTER_LIMIT ]; then
+    pause=$JOIN_INTERVAL
+  fi
+  if [ -s "$record/unit" ]; then
+    INSTALL_LIMIT=$GONE_DELAY
+  fi
+  case $node in
+    leaving) leave_after $GONE_DELAY "k0smotron has not done it" ;;
+    replaced) leave "its Node has been replaced" ;;
+    missing) leave_after $REGISTER_LIMIT "its Node does not exist" ;;
+    uninstalled) leave_after $INSTALL_LIMIT "k0s is not installed" ;;
+    rejected) leave_after $REJECTED_LIMIT "the API server rejects its credential" ;;
+    untrusted) leave_after $UNTRUSTED_LIMIT "the certificate of the API server is not trusted" ;;
+  esac
+  if owner_is_unheard; then
+    unheard=$((unheard + pause))
+  else
+    unheard=0
+  fi
+  if [ $unheard -gt $GONE_DELAY ]; then
+    leave "a listed program runs, and the agent cannot report it"
+  fi
+}
+
 # watch counts its own pauses instead of reading the clock, which jumps when the host wakes up.
 watch() {
+  if [ -e "$record/leaving" ]; then
+    leave "its clean-up is not complete"
+  fi
+  start_listening
   last='' waited=0 unheard=0
   while [ -d "$record" ]; do
-    [ ! -e "$record/leaving" ] || leave "its clean-up is not complete"
-    observe
-    [ "$node" = "$last" ] || last=$node waited=0
-    pause=$((waited < REGISTER_LIMIT ? JOIN_INTERVAL : INTERVAL))
-    [ ! -s "$record/node" ] || pause=$INTERVAL REGISTER_LIMIT=$GONE_DELAY
-    [ ! -s "$record/unit" ] || INSTALL_LIMIT=$GONE_DELAY
-    case $node in
-      replaced) leave "its Node has been replaced" ;;
-      missing) [ $waited -lt $REGISTER_LIMIT ] || leave "its Node does not exist" ;;
-      uninstalled) [ $waited -lt $INSTALL_LIMIT ] || leave "k0s is not installed" ;;
-    esac
-    if owner_is_unheard; then unheard=$((unheard + pause)); else unheard=0; fi
-    [ $unheard -le $GONE_DELAY ] || leave "a listed program runs, and the agent cannot report it"
-    [ "$node" = uninstalled ] || follow_profile
+    node=leaving
+    if [ ! -e "$record/leaving" ]; then
+      observe
+    fi
+    if [ "$node" != "$last" ]; then
+      last=$node waited=0
+    fi
+    decide
+    if [ "$node" != uninstalled ] && [ "$node" != leaving ]; then
+      follow_profile
+    fi
     system sleep $pause || exit
     waited=$((waited + pause))
   done
@@ -129,20 +241,26 @@ watch() {
 # it again.
 before_k0s() {
   node=unknown
-  [ ! -s "$record/node" ] || observe
-  case $node in missing | replaced)
+  if [ -s "$record/node" ]; then
+    observe
+  fi
+  if [ "$node" = missing ] || [ "$node" = replaced ]; then
     touch "$record/leaving"
     return 1
-    ;;
-  esac
+  fi
   # At the first start, commands of the user may have renamed the host, the files of the join are no
   # longer needed, and the units must survive a power cut. Later files belong to the next attempt.
-  [ ! -e "$root/run/5spot-join/cgroup-flags" ] || {
+  if [ -e "$root/run/5spot-join/cgroup-flags" ]; then
     printf 'hostname %s\n' "$(uname -n)" >>"$record/data"
     rm -rf "$root/run/5spot-join"
     limit 10 sync "$units/k0sworker.service" "$record/data"
-  }
-  prepare_slice || true
+  fi
+  prepare_slice
+  return 0
 }
 
-if [ "$1" = watch ]; then watch; else before_k0s; fi
+if [ "$1" = watch ]; then
+  watch
+else
+  before_k0s
+fi

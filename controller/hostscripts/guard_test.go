@@ -15,6 +15,7 @@ const (
 	replaced  = `{"kind":"Node","apiVersion":"v1","metadata":{"name":"ws-1","uid":"b"}}`
 	notFound  = `{"kind":"Status","apiVersion":"v1","message":"nodes \"ws-1\" not found","code":404}`
 	forbidden = `{"kind":"Status","apiVersion":"v1","message":"nodes \"ws-1\" is forbidden","code":403}`
+	untrusted = `x509: certificate signed by unknown authority`
 	ofProxy   = `404 page not found`
 	cutOff    = `{"kind":"Node","apiVersion":"v1","metadata":{"name":"ws-1","uid":"`
 )
@@ -37,7 +38,7 @@ func (h host) requireLent(t *testing.T, want bool, why string) {
 	}
 }
 
-func TestGuard_CleansOnlyIfNodeIsGone(t *testing.T) {
+func TestGuard_CleansOnlyIfNodeOrCredentialIsGone(t *testing.T) {
 	long(t)
 	t.Parallel()
 	thrice := func(answer string) []string { return []string{present, answer, answer, answer} }
@@ -49,6 +50,8 @@ func TestGuard_CleansOnlyIfNodeIsGone(t *testing.T) {
 		"replaced":           {[]string{present, "", replaced}, false},
 		"outages":            {slices.Concat(thrice(""), thrice(forbidden), thrice(ofProxy), thrice(cutOff)), true},
 		"briefly missing":    {[]string{present, notFound, notFound, present, notFound}, true},
+		"rejected for 5 min": {append([]string{present}, slices.Repeat([]string{forbidden}, 31)...), false},
+		"captive portal":     {append([]string{present}, slices.Repeat([]string{untrusted}, 32)...), true},
 		"not yet registered": {slices.Repeat([]string{notFound}, 12), true},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
@@ -68,6 +71,7 @@ func TestGuard_CleansIfAgentCannotReportProgram(t *testing.T) {
 		lent                     bool
 	}{
 		"rejected credential": {forbidden, matches, "", false},
+		"new CA":              {untrusted, matches, "", false},
 		"failed agent":        {present, matches, failed, false},
 		"outage":              {"", matches, "", true},
 		"no program":          {forbidden, "", failed, true},
@@ -79,6 +83,26 @@ func TestGuard_CleansIfAgentCannotReportProgram(t *testing.T) {
 		h.guard(t, "watch", present, test.answer, test.answer, test.answer)
 		h.requireLent(t, test.lent, name)
 	}
+}
+
+func TestGuard_EndsPodsOnSignalThenCleans(t *testing.T) {
+	t.Parallel()
+	const kill = "sys/fs/cgroup/kubepods/cgroup.kill"
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.lend(t, Join{})
+		h.touch(t, kill)
+		h.program(t, "systemctl", `[ "$*" != "stop k0sworker" ] || { cp `+kill+` killed && mv killed stopped; }`)
+		// The signal arrives during a request to a silent API server, which lasts until k0s is stopped.
+		h.program(t, "curl", `printf '%s\n' 'process-match: $(touch run) \c' >var/lib/5spot-host/reclaim
+until [ -e stopped ]; do /bin/sleep 0.05; done`)
+		h.program(t, "sleep", `[ -s stopped ] && [ -s var/lib/k0s/kubelet.conf ] && echo "$1" >>pauses`)
+		status, output := h.sh(t, h.root+"/var/lib/5spot-host/guard.sh", "watch", h.root)
+		require.Zero(t, status, "the pods are killed before k0s is stopped: %s", output)
+		require.Contains(t, output, `has not acted on a request: process-match: $(touch run) \c`)
+		require.GreaterOrEqual(t, strings.Count(h.read(t, "pauses"), "\n"), 3, "the agent keeps its credential for a while")
+		h.requireLent(t, false, "after a signal")
+	})
 }
 
 func TestGuard_KeepsTokenUntilItIsUsed(t *testing.T) {
