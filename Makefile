@@ -32,8 +32,9 @@ build-plugin: SOURCE := tools/kubectl-fivespot
 build-agent build-controller build-plugin: build-%:
 	$(go_build) -o $(BIN)/$(PROGRAM) ./$(or $(SOURCE),$*)
 
-# The registry in the names of the images. make does not push them.
+# The registry in the names of the images.
 REGISTRY ?= localhost
+ARCHES ?= amd64 arm64
 .PHONY: image
 image: image-agent image-controller ## Build both OCI images for amd64 and arm64 into bin/image: a layout each, and a .tar for containerd
 
@@ -46,9 +47,21 @@ image-controller: ABOUT := -user 65532:65532 -about 'Adds workstations to child 
 # arm64 is cross-compiled. The builds are reproducible.
 .PHONY: image-agent image-controller
 image-agent image-controller: image-%:
-	for arch in amd64 arm64; do GOOS=linux GOARCH=$$arch $(MAKE) --no-print-directory build-$* BIN=bin/linux-$$arch; done
-	go run -C tools/image . -name '$(REGISTRY)/$(PROGRAM):$(VERSION)' -version '$(VERSION)' $(ABOUT) -out $(CURDIR)/bin/image/$(PROGRAM) \
-	  $(foreach arch,amd64 arm64,$(arch)=$(CURDIR)/bin/linux-$(arch)/$(PROGRAM))
+	for arch in $(ARCHES); do GOOS=linux GOARCH=$$arch $(MAKE) --no-print-directory build-$* BIN=$(BIN)/linux-$$arch; done
+	go run -C tools/image . -name '$(REGISTRY)/$(PROGRAM):$(VERSION)' -version '$(VERSION)' $(ABOUT) -out $(abspath $(BIN))/image/$(PROGRAM) \
+	  $(foreach arch,$(ARCHES),$(arch)=$(abspath $(BIN))/linux-$(arch)/$(PROGRAM))
+
+.PHONY: push
+push: ## Push the images of `make image` or `make release` to the registry that they were built for
+	for program in 5spot-controller 5spot-reclaim-agent; do go run -C tools/image . -push $(abspath $(BIN))/image/$$program; done
+
+.PHONY: trial
+trial: ## Build the images for one architecture and the plugin, push the images, and write the install files into bin/trial (REGISTRY, ARCH)
+	@hack/trial.sh '$(VERSION)' bin/trial
+
+.PHONY: check-release
+check-release: ## Run every gate of a release for this architecture only: vulnerabilities, SBOM, manifests, signature
+	@hack/release.sh --check
 
 .PHONY: release
 release: ## Build a signed release of this commit into bin/release (VERSION, REGISTRY, COSIGN_KEY)

@@ -35,7 +35,7 @@ fi
 chart=$work/5spot-$role
 cp -r "tools/charts/$role" "$chart"
 cp "$manifest" "$chart/manifests.yaml"
-mkdir "$chart/templates"
+mkdir -p "$chart/templates"
 {
   echo '{{- if ne .Release.Namespace "5spot-system" }}' # otherwise Helm creates it
   kustomize "$chart" | sed --regexp-extended \

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # release-manifests.sh VERSION DIRECTORY writes the files of a release that need no compiler:
-# manifests, charts, samples and the manual. The digests are those of the images in bin/image.
+# manifests, charts, samples and the manual.
 #
 #   REGISTRY   registry of the images
+#   IMAGES     directory of the images, whose digests the manifests name (default: bin/image)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-version=$1 out=$2
+version=$1 out=$2 images=${IMAGES:-bin/image}
 if [[ ! $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]]; then
   echo "release: VERSION is a semantic version, for example v0.1.0" >&2
   exit 1
@@ -19,8 +20,8 @@ mkdir -p "$out"
 # install_files ROLE PROGRAM creates the manifest and the chart of a cluster.
 install_files() {
   local digest
-  if [[ -f bin/image/$2/index.json ]]; then
-    digest=$(jq -r '.manifests[0].digest' "bin/image/$2/index.json")
+  if [[ -f $images/$2/index.json ]]; then
+    digest=$(jq -r '.manifests[0].digest' "$images/$2/index.json")
   else
     echo "release: the pods of install-$1.yaml cannot start, because $2 has no image; run make image first" >&2
     digest=$(printf 'sha256:%064d' 0)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # release.sh VERSION [DIRECTORY] builds a release of the checked-out commit into DIRECTORY (default:
-# bin/release).
+# bin/release). release.sh --check builds one of the working tree without cross-compiling, and discards
+# it. Both run every gate for this architecture first, so that a release fails early.
 #
 # It needs no network except for the Go module proxy. Builds are reproducible, except for the
 # signature.
@@ -16,9 +17,15 @@ die() {
   echo "release: $*" >&2
   exit 1
 }
-version=${1:-} out=${2:-bin/release} registry=${REGISTRY:-localhost}
-[[ $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]] || die "VERSION is a semantic version, for example v0.1.0"
-[[ -z $(git status --porcelain) ]] || die "the working tree has changes; a release is built from a commit"
+step() { printf 'release: [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
+
+version=${1:-} destination=${2:-bin/release} registry=${REGISTRY:-localhost} only_check=''
+if [[ $version == --check ]]; then
+  version=v0.0.0 only_check=yes
+else
+  [[ $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]] || die "VERSION is a semantic version, for example v1.3.0"
+  [[ -z $(git status --porcelain) ]] || die "the working tree has changes; a release is built from a commit"
+fi
 hack/need.sh jq
 
 # Programs and images are built with the toolchain of tools/release, whatever version the developer
@@ -31,28 +38,17 @@ vulndb=golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-rm -rf "$out"
-mkdir -p "$out"
 tool() { go tool -modfile=tools/release/go.mod "$@"; }
 date=$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)
 
 # archive ARCHITECTURE creates an archive for hosts that the DaemonSet does not manage.
 archive() {
   local name=5spot-reclaim-agent-$version-linux-$1
-  mkdir "$work/$name"
-  install -m 755 "bin/linux-$1/5spot-reclaim-agent" tools/reclaim-on-match.sh "$work/$name"
+  mkdir -p "$work/$name"
+  install -m 755 "$bin/linux-$1/5spot-reclaim-agent" tools/reclaim-on-match.sh "$work/$name"
   install -m 644 systemd/5spot-reclaim-agent.service deploy/node-agent/reclaim.toml LICENSE NOTICE "$work/$name"
   install -m 644 docs/tarball.md "$work/$name/README.md"
   hack/pack.sh "$work/$name" "$out/$name.tar.gz"
-}
-
-# plugin SYSTEM ARCHITECTURE [SUFFIX] builds the kubectl plugin for the workstations of its users.
-plugin() {
-  local name=kubectl-fivespot-$version-$1-$2
-  GOOS=$1 GOARCH=$2 GOTOOLCHAIN=$toolchain make --no-print-directory build-plugin VERSION="$version" BIN="bin/$1-$2"
-  install -m 755 "bin/$1-$2/kubectl-fivespot" "$out/$name${3:-}"
-  binaries+=("bin/$1-$2/kubectl-fivespot")
-  sbom "bin/$1-$2/kubectl-fivespot" "$name"
 }
 
 # sbom BINARY NAME creates a CycloneDX SBOM, without the fields that differ between builds.
@@ -87,6 +83,7 @@ vex() {
 # sign signs the checksums. It uses neither a transparency log nor a timestamp service, so that it
 # works without a network.
 sign() {
+  step "signing"
   if [[ -z ${COSIGN_KEY:-} ]]; then
     echo "release: COSIGN_KEY is not set; signing with a key that is made now and not kept" >&2
     export COSIGN_PASSWORD=""
@@ -101,24 +98,48 @@ sign() {
     --bundle "$out/SHA256SUMS.sigstore.json" "$out/SHA256SUMS" >"$work/sign.log" 2>&1 || die "not signed: $(tail -n 1 "$work/sign.log")"
 }
 
-GOTOOLCHAIN=$toolchain make --no-print-directory image VERSION="$version" REGISTRY="$registry"
-binaries=()
-for architecture in amd64 arm64; do
-  archive "$architecture"
-  install -m 755 "bin/linux-$architecture/5spot-controller" "$out/5spot-controller-$version-linux-$architecture"
-  for program in 5spot-controller 5spot-reclaim-agent; do
-    binaries+=("bin/linux-$architecture/$program")
-    sbom "bin/linux-$architecture/$program" "$program-$version-linux-$architecture"
+build() { GOTOOLCHAIN=$toolchain make --silent --no-print-directory VERSION="$version" REGISTRY="$registry" "$@"; }
+
+# assemble ARCHITECTURES PLATFORM… builds in $bin, and writes a release to $out. The architectures are
+# those of the images, and the platforms those of the plugin, such as linux-amd64.
+assemble() {
+  local architectures=$1 architecture platform program suffix binaries=()
+  shift
+  rm -rf "$out"
+  mkdir -p "$out"
+  step "compiling agent and controller with $toolchain for $architectures"
+  build image ARCHES="$architectures" BIN="$bin"
+  for architecture in $architectures; do binaries+=("$bin/linux-$architecture/"5spot-{controller,reclaim-agent}); done
+  for platform; do
+    step "compiling the plugin for $platform"
+    GOOS=${platform%-*} GOARCH=${platform#*-} build build-plugin BIN="$bin/$platform"
+    binaries+=("$bin/$platform/kubectl-fivespot")
+    suffix=''
+    [[ $platform != windows-* ]] || suffix=.exe
+    install -m 755 "$bin/$platform/kubectl-fivespot" "$out/kubectl-fivespot-$version-$platform$suffix"
   done
-done
-for program in 5spot-controller 5spot-reclaim-agent; do cp "bin/image/$program.tar" "$out/$program-$version.oci.tar"; done
-plugin linux amd64
-plugin linux arm64
-plugin darwin arm64
-plugin windows amd64 .exe
-vex "${binaries[@]}"
-REGISTRY=$registry hack/release-manifests.sh "$version" "$out"
-(cd "$out" && sha256sum -- * >"$work/SHA256SUMS")
-mv "$work/SHA256SUMS" "$out"
-[[ -n ${UNSIGNED:-} ]] || sign
+  step "scanning for known vulnerabilities"
+  vex "${binaries[@]}"
+  step "writing SBOMs, archives and manifests"
+  for program in "${binaries[@]}"; do sbom "$program" "${program##*/}-$version-$(basename "${program%/*}")"; done
+  for architecture in $architectures; do
+    archive "$architecture"
+    install -m 755 "$bin/linux-$architecture/5spot-controller" "$out/5spot-controller-$version-linux-$architecture"
+  done
+  for program in 5spot-controller 5spot-reclaim-agent; do cp "$bin/image/$program.tar" "$out/$program-$version.oci.tar"; done
+  REGISTRY=$registry IMAGES=$bin/image hack/release-manifests.sh "$version" "$out"
+  (cd "$out" && sha256sum -- * >"$work/SHA256SUMS")
+  mv "$work/SHA256SUMS" "$out"
+  [[ -n ${UNSIGNED:-} ]] || sign
+}
+
+native=$(go env GOHOSTARCH)
+bin=$work/bin out=$work/check
+assemble "$native" "linux-$native"
+[[ -n ${UNSIGNED:-} ]] || NO_REBUILD=yes COSIGN_PUBLIC_KEY='' hack/verify-release.sh "$out"
+step "every gate has passed for linux-$native"
+[[ -z $only_check ]] || exit 0
+
+bin=bin out=$destination
+assemble "amd64 arm64" linux-amd64 linux-arm64 darwin-arm64 windows-amd64
 echo "$out holds $version"

@@ -5,6 +5,7 @@
 #
 #   COSIGN_PUBLIC_KEY   file with the public key that you trust (default: the key in the release, which
 #                       does not prove its origin)
+#   NO_REBUILD          not empty: do not build the commit
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -33,6 +34,7 @@ for image in *.oci.tar; do
   grep -q "digest: $digest\$" <<<"$charted" || die "no Helm chart refers to $image ($digest)"
 done
 
+[[ -z ${NO_REBUILD:-} ]] || exit 0
 version=$(ls 5spot-controller-*.oci.tar)
 version=${version#5spot-controller-} version=${version%.oci.tar}
 registry=$(sed -n 's#^ *image: \(.*\)/5spot-controller@.*#\1#p' install-management.yaml)

@@ -24,7 +24,7 @@ jobs:
         with:
           go-version-file: go.mod
       # As root, because make installs missing programs.
-      - run: sudo --preserve-env env "PATH=$PATH" make lint verify
+      - run: sudo --preserve-env env "PATH=$PATH" make lint verify check-release
 
   test:
     runs-on: ubuntu-24.04

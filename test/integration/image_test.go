@@ -59,3 +59,9 @@ func TestImage_IsReproducibleAndContainsOnlyTheProgram(t *testing.T) {
 		require.Equal(t, "v1", config.Labels["org.opencontainers.image.version"])
 	}
 }
+
+// tools/image is a module of its own, which `go test ./...` leaves out.
+func TestImage_PassesItsOwnTests(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, released.Current(t).Run(t, "go", "test", "-C", "tools/image", "-count=1", "-v"), "--- PASS: TestPush_")
+}

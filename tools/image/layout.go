@@ -13,6 +13,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 )
 
+const nameAnnotation = "io.containerd.image.name"
+
 // write replaces the layout at out, and out.tar.
 func write(d description, out string) error {
 	index, err := d.index()
@@ -28,7 +30,7 @@ func write(d description, out string) error {
 	}
 	// The layout has the index as its only entry, so that a registry gets all architectures, and
 	// containerd names the index.
-	named := layout.WithAnnotations(map[string]string{"io.containerd.image.name": d.name, "org.opencontainers.image.ref.name": d.version})
+	named := layout.WithAnnotations(map[string]string{nameAnnotation: d.name, "org.opencontainers.image.ref.name": d.version})
 	if err := path.AppendIndex(index, named); err != nil {
 		return err
 	}

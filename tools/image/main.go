@@ -7,6 +7,9 @@
 //
 // It writes an OCI layout for registries into the directory -out, and the same layout as an archive
 // for containerd into the file -out.tar.
+//
+//	image -may-push NAME    checks that the registry would accept an image
+//	image -push DIRECTORY   pushes a layout under the name that it was built for
 package main
 
 import (
@@ -25,8 +28,19 @@ func main() {
 	flag.StringVar(&d.user, "user", "", "the UID:GID that the program runs as")
 	flag.StringVar(&d.about, "about", "", "what the program does, in one sentence")
 	out := flag.String("out", "", "the directory of the layout; the archive gets the suffix .tar")
+	check := flag.String("may-push", "", "only check that an image of this name can be pushed")
+	dir := flag.String("push", "", "only push the layout in this directory")
 	flag.Parse()
-	if err := run(d, *out, flag.Args()); err != nil {
+	var err error
+	switch {
+	case *check != "":
+		err = mayPush(*check)
+	case *dir != "":
+		err = push(*dir)
+	default:
+		err = run(d, *out, flag.Args())
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "image:", err)
 		os.Exit(1)
 	}
