@@ -55,6 +55,36 @@ annotation() { as admin get node ws-1 -o "jsonpath={.metadata.annotations.5spot\
   [[ $stderr == *"$(annotation requested-at) match: pid $STARTED,"* ]]
 }
 
+reports() { [[ $(annotation agent-state) == *"$1"* ]]; }
+
+@test "while it watches, it reports and renews the state of an armed agent with its own list" {
+  install <(sed 's/^readonly RENEW_MS=[0-9]*/readonly RENEW_MS=100/' "$TOOL") "$BATS_TEST_TMPDIR/tool"
+  mkdir "$BATS_TEST_TMPDIR/tmp"
+  TOOL=$BATS_TEST_TMPDIR/tool TMPDIR=$BATS_TEST_TMPDIR/tmp background --config "$CONFIG" --node-name ws-1 --kubeconfig "$CLUSTER/ws-1.conf"
+  eventually reports '"state":"armed"'
+  first=$(annotation agent-state)
+  [[ $first == *'"renewedAt":"20'*'"ownList":true}' ]]
+  renewed() { ! reports "$first"; }
+  eventually renewed
+  start "$OWN"
+  finished
+  [ "$(annotation requested)" = true ]
+  [ -z "$(ls -A "$BATS_TEST_TMPDIR/tmp")" ]
+}
+
+@test "it keeps the state of an armed agent, and reports nothing after it was killed" {
+  install <(sed 's/^readonly RENEW_MS=[0-9]*/readonly RENEW_MS=100/' "$TOOL") "$BATS_TEST_TMPDIR/tool"
+  as ws-1 annotate node ws-1 '5spot.finos.org/reclaim-agent-state={"state":"armed","version":"v1"}'
+  stub kubectl "exec $CLUSTER/kubectl \"\$@\""
+  TOOL=$BATS_TEST_TMPDIR/tool background --config "$CONFIG" --node-name ws-1 --kubeconfig "$CLUSTER/ws-1.conf"
+  read_twice() { (($(calls kubectl | wc -l) > 1)); }
+  eventually read_twice
+  reports '"version":"v1"'
+  kill -KILL "$WATCHER"
+  no_tool() { ! pgrep -f "$BATS_TEST_TMPDIR/tool"; }
+  eventually no_tool
+}
+
 @test "Case 34: an older request keeps its reason and time" {
   as ws-1 annotate node ws-1 5spot.finos.org/reclaim-{requested=true,reason=earlier,requested-at=2026-04-19T21:30:00Z}
   start "$OWN"

@@ -201,11 +201,20 @@ match_argv_substrings = ['/nothing/']"
   [ "$status" -eq 0 ]
 }
 
+@test "an agent on the same host finds no entry and no interpreter in the arguments of pgrep" {
+  config "match_commands = ['idea']
+match_argv_substrings = ['com.intellij', '--game']"
+  stub pgrep "echo \"\$*\" >>$BATS_TEST_TMPDIR/arguments; exec $(type -P pgrep) \"\$@\""
+  scan
+  [ "$(wc -l <"$BATS_TEST_TMPDIR/arguments")" -eq 3 ]
+  run ! grep -E 'idea|intellij|--g|python|node' "$BATS_TEST_TMPDIR/arguments"
+}
+
 @test "Case 35: pgrep gets 15 bytes of a longer name, because it rejects more" {
   own long-enough-a-name
   commands "$OWN"
   start "$OWN"
-  stub pgrep "[[ \$3 != *'${OWN:0:16}'* ]] || { echo 'pgrep: pattern longer than 15' >&2; exit 1; }; exec $(type -P pgrep) \"\$@\""
+  stub pgrep "[[ \${3//[][]/} != *'${OWN:0:16}'* ]] || { echo 'pgrep: pattern longer than 15' >&2; exit 1; }; exec $(type -P pgrep) \"\$@\""
   scan
   [ "$status" -eq 0 ]
 }

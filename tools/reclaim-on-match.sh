@@ -12,11 +12,12 @@ readonly NOTHING_MATCHED=1 BAD_USAGE=2 BAD_CONFIG=3 ALREADY_REQUESTED=4 CANNOT_W
 readonly MIN_INTERVAL_MS=10 MAX_INTERVAL_MS=60000 MAX_ENTRIES=200 MAX_FILE_BYTES=524288 MAX_WARNINGS=20
 readonly COMM_BYTES=15 # length to which the kernel cuts a command name (TASK_COMM_LEN without the NUL)
 readonly PF_KTHREAD=0x200000 PF_EXITING=0x4
-readonly PGREP_BYTES=131072 # length of the arguments that pgrep reads
 readonly STALL_SECONDS=2    # time without output after which a scan is abandoned
 readonly RETRY_SECONDS=60   # time after which pgrep and blocked processes are tried again
 readonly REASON_BYTES=256
 readonly REFUSALS=5
+readonly PATTERN_BYTES=64 # length of a substring that pgrep searches for; the rest is compared afterwards
+readonly RENEW_MS=45000   # the controller accepts a state for two minutes
 # Components of the node. Their arguments contain labels and names of pods.
 readonly MACHINERY='^(k0s|kubelet|containerd|containerd-shim|crio|conmon|runc|crun|5spot-reclaim-a|runc:\[.*)$'
 # A script that was started by env has one of these command names.
@@ -33,8 +34,8 @@ Usage: reclaim-on-match.sh --node-name NAME [--config FILE] [--kubeconfig FILE] 
 Watches this machine's processes. When one matches, it writes the three 5spot.finos.org/reclaim-* annotations on the machine's own
 Node, once, and exits: the controller removes the machine from the cluster. An existing request is never overwritten.
 
-The controller cannot see this tool, and keeps pods off a Node without an agent. So on the management cluster, first run:
-  kubectl -n NAMESPACE annotate sm NAME 5spot.finos.org/agent-check=off
+While it watches, it reports itself on the Node as an armed agent with its own list, so that the Node takes pods. That expires two
+minutes after its end. It reports nothing with --once or --dry-run, or while the agent is armed.
 
   --node-name NAME    this machine's Node (with k0smotron the name of its Machine, not the host name); not needed with --dry-run
   --config FILE       what to look for (default /etc/5spot/reclaim.toml)
@@ -454,15 +455,21 @@ first_substring() {
 # pattern LENGTH ENTRY… sets regex to an extended regular expression for the entries, cut to LENGTH.
 # pgrep doubles the backslashes in names and, depending on its version, replaces bytes that are not
 # printable ASCII by '?'. So the expression may match too much, but never too little.
+# Each character is in brackets. Otherwise an agent on this host would find its entries in the
+# arguments of pgrep, and reclaim the machine.
 pattern() {
-  local length=$1 entry char out=''
+  local length=$1 entry i out=''
   shift
   for entry; do
-    entry=${entry:0:length}
-    entry=${entry//\\/\\\\}
-    for char in '.' '[' ']' '(' ')' '*' '+' '?' '{' '}' '|' '^' '$'; do entry=${entry//"$char"/"\\$char"}; done
-    entry=${entry//[! -~]/.}
-    out+="|${entry//\\\\/\\\\\{1,2\}}"
+    out+='|'
+    for ((i = 0; i < length && i < ${#entry}; i++)); do
+      case ${entry:i:1} in
+        \\) out+='\\{1,2}' ;;
+        ^) out+='\^' ;;
+        [\ -~]) out+="[${entry:i:1}]" ;;
+        *) out+=. ;;
+      esac
+    done
   done
   regex="(${out#|})"
 }
@@ -545,14 +552,17 @@ pause() {
 }
 
 wait_for_match() {
-  local found regex commands_regex substrings_regex retry_at=0 blocked=' '
+  local found regex commands_regex substrings_regex letter retry_at=0 blocked=' '
+  commands_regex="$INTERPRETER|.*MainThread"
+  for letter in {a..z}; do commands_regex=${commands_regex//$letter/[$letter]}; done # as in pattern
   pattern "$COMM_BYTES" "${COMMANDS[@]}" "${NAMES[@]}"
-  commands_regex="$regex|$INTERPRETER|.*MainThread"
-  pattern "$PGREP_BYTES" "${SUBSTRINGS[@]}"
+  commands_regex+="|$regex"
+  pattern "$PATTERN_BYTES" "${SUBSTRINGS[@]}"
   substrings_regex=$regex
   until sweep; do
     [[ -z $once || $blocked == ' ' ]] || die "$CANNOT_WATCH" "process ${blocked##*:}cannot be read and may match; no other does"
     [[ -z $once ]] || return 1
+    [[ -n $dry_run$reporter ]] || start_reporter
     pause "$INTERVAL_MS"
   done
   return 0
@@ -625,6 +635,48 @@ show_request() {
   printf "  $PREFIX-%s: %s\n" requested true reason "$reason" requested-at "$matched_at"
 }
 
+# ------------------------------------------------------------------------------------------------------------------------- the state
+
+# report_state writes this tool's state on the Node, unless the agent is armed there.
+report_state() {
+  local at state=armed
+  ((${#COMMANDS[@]} + ${#SUBSTRINGS[@]})) || state=inert
+  kube get node "$node_name" -o "jsonpath={.metadata.annotations.${PREFIX//./\\.}-agent-state}" || return
+  [[ $(<"$scratch/out") != *'"state":"armed"'* || $(<"$scratch/out") == *'"version":"reclaim-on-match.sh"'* ]] || return 0
+  now at
+  kube annotate node "$node_name" --overwrite \
+    "$PREFIX-agent-state={\"state\":\"$state\",\"mode\":\"poll\",\"version\":\"reclaim-on-match.sh\",\"renewedAt\":\"$at\",\"ownList\":true}"
+}
+
+# start_reporter renews the state in a process of its own, so that a slow API server delays no scan.
+# That process ends with this script, also after SIGKILL.
+start_reporter() {
+  (
+    child='' scratch=''
+    trap clean_up EXIT
+    trap exit HUP TERM
+    make_scratch
+    while lives $$; do
+      if report_state; then
+        failed=''
+        pause "$RENEW_MS"
+      else
+        [[ -n ${failed-} ]] || log "state not reported, so the Node may get no pods; trying again: $(<"$scratch/err")"
+        failed=1
+        pause 5000
+      fi
+    done
+  ) >/dev/null &
+  reporter=$!
+}
+
+stop_reporter() {
+  [[ -n $reporter ]] || return 0
+  kill "$reporter" 2>/dev/null
+  wait "$reporter"
+  reporter=''
+}
+
 # ------------------------------------------------------------------------------------------------------------------ starting and ending
 
 parse_flags() {
@@ -695,9 +747,12 @@ check_view() {
 }
 
 # What clean_up has to remove.
-child='' scratch=''
+child='' reporter='' scratch=''
+
+make_scratch() { scratch=$(mktemp -d) || die "$CANNOT_WRITE" "no temporary directory for kubectl; set TMPDIR to one that can be written"; }
 
 clean_up() {
+  stop_reporter
   [[ -z $child ]] || kill "$child" 2>/dev/null
   [[ -z $scratch ]] || rm -rf -- "$scratch"
 }
@@ -729,7 +784,8 @@ main() {
   printf -v comm '%q' "$comm"
   log_at "$matched_at" "match: pid $pid, name $comm, $reason"
   if [[ -n $dry_run ]]; then show_request && exit; fi
-  scratch=$(mktemp -d) || die "$CANNOT_WRITE" "no temporary directory for kubectl; set TMPDIR to one that can be written"
+  stop_reporter # its write would conflict with the request
+  make_scratch
   write_request
 }
 
