@@ -13,8 +13,11 @@ const AddressAnnotation = "5spot.finos.org/address"
 // Results of ScheduledMachine.AgentCheck.
 const (
 	// AgentCheckAuto is the default. It requires an armed agent, with spec.killIfCommands if the agent
-	// is known to get its list from the controller.
+	// is known to get its list from the controller. In a child cluster without the installer, it requires
+	// nothing of a Node on which no agent has reported.
 	AgentCheckAuto = "auto"
+	// AgentCheckStrict is AgentCheckAuto without the exception for child clusters without the installer.
+	AgentCheckStrict = "strict"
 	// AgentCheckCurrentList requires an agent that is armed with spec.killIfCommands.
 	AgentCheckCurrentList = "current-list"
 	// AgentCheckOwnList requires an armed agent with any list, for agents that are installed and
@@ -31,7 +34,7 @@ func (sm *ScheduledMachine) AgentCheck() (check string, known bool) {
 	switch {
 	case len(sm.Spec.KillIfCommands) == 0:
 		return AgentCheckOff, true
-	case value == AgentCheckOff || value == AgentCheckOwnList || value == AgentCheckCurrentList:
+	case value == AgentCheckOff || value == AgentCheckStrict || value == AgentCheckOwnList || value == AgentCheckCurrentList:
 		return value, true
 	}
 	return AgentCheckAuto, value == "" || value == AgentCheckAuto
@@ -70,4 +73,6 @@ const (
 	ReasonSilent = "Silent"
 	// ReasonNotTainted: the agent is not armed, and the child cluster rejected the taint for that.
 	ReasonNotTainted = "NotTainted"
+	// ReasonNoInstaller: the Node takes pods without an agent, because nothing in its cluster installs one.
+	ReasonNoInstaller = "NoInstaller"
 )

@@ -146,9 +146,13 @@ func (d desired) labelled() *verdict {
 // Node.
 func (d desired) mirror(o *observed) *verdict {
 	text := d.node.Annotations[reclaim.AnnotationAgentState]
+	if d.noInstaller {
+		return no(v1alpha1.ReasonNoInstaller, "Node %s takes pods although no agent has reported, because the child cluster has no DaemonSet %s. "+
+			"Unless the shell tool runs on the host, its owner cannot reclaim it: apply install-child.yaml", d.node.Name, installerName)
+	}
 	if text == "" {
 		return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
-			o.forbidden(), d.remedy("the shell tool", v1alpha1.AgentCheckOff)))
+			o.forbidden(), d.remedy("a program that reports no state", v1alpha1.AgentCheckOff)))
 	}
 	state, err := reclaim.ParseAgentState(text)
 	if err != nil {
@@ -182,9 +186,9 @@ func (d desired) mirror(o *observed) *verdict {
 // remedy returns what to do about an agent that does not get its program or its list. check is the
 // value of the annotation for a host that runs tool instead.
 func (d desired) remedy(tool, check string) string {
-	return fmt.Sprintf("If this lasts, check that the pod of DaemonSet %s/5spot-reclaim-agent on %s can pull its image and is ready. "+
-		"For %s instead: `kubectl -n %s annotate --overwrite sm %s %s=%s`",
-		reclaim.Namespace, d.node.Name, tool, d.sm.Namespace, d.sm.Name, v1alpha1.AgentCheckAnnotation, check)
+	return fmt.Sprintf("If this lasts, check that the pod of DaemonSet %s/%s on %s can pull its image and is ready. "+
+		"For %s instead: `kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot`",
+		reclaim.Namespace, installerName, d.node.Name, tool, d.sm.Namespace, d.sm.Name, v1alpha1.AgentCheckAnnotation, check)
 }
 
 // unknownCheck returns a warning about a value of the annotation that has no effect.
@@ -192,8 +196,9 @@ func unknownCheck(sm *v1alpha1.ScheduledMachine) string {
 	if _, known := sm.AgentCheck(); known {
 		return ""
 	}
-	return fmt.Sprintf("Annotation %s is ignored, because it is %q; use %s, %s or %s", v1alpha1.AgentCheckAnnotation,
-		reclaim.CleanReason(sm.Annotations[v1alpha1.AgentCheckAnnotation]), v1alpha1.AgentCheckCurrentList, v1alpha1.AgentCheckOwnList, v1alpha1.AgentCheckOff)
+	return fmt.Sprintf("Annotation %s is ignored, because it is %q; use %s, %s, %s or %s", v1alpha1.AgentCheckAnnotation,
+		reclaim.CleanReason(sm.Annotations[v1alpha1.AgentCheckAnnotation]),
+		v1alpha1.AgentCheckStrict, v1alpha1.AgentCheckCurrentList, v1alpha1.AgentCheckOwnList, v1alpha1.AgentCheckOff)
 }
 
 func working(state string) string {

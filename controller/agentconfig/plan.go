@@ -22,6 +22,8 @@ type desired struct {
 	unmapped bool
 	// silent is true if the agent has stopped renewing its state.
 	silent bool
+	// noInstaller is true if no agent is required, because the child cluster has nothing that installs one.
+	noInstaller bool
 	// yields is true while the Node is left to another controller.
 	yields bool
 	// doubtful is the name of a Node that Cluster API mapped to the machine and that may belong to

@@ -108,6 +108,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		return ctrl.Result{}, err
 	}
 	next := r.memory.recall(key, seen, machines, time.Now())
+	if asked := exemptWithoutInstaller(ctx, connection, machines); asked && (next == 0 || next > installerInterval) {
+		next = installerInterval
+	}
 	retry, err := seen.apply(ctx, connection, machines)
 	stale, reportErr := r.report(ctx, machines, seen, unreachable)
 	if err := errors.Join(readErr, err, reportErr); err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -49,7 +50,9 @@ func newFixture(t *testing.T, machines ...*v1alpha1.ScheduledMachine) *fixture {
 		Apply: func(ctx context.Context, c client.WithWatch, object runtime.ApplyConfiguration, opts ...client.ApplyOption) error {
 			return cmpErr(f.refuse(), func() error { return c.Apply(ctx, object, opts...) })
 		},
-	}).Build()
+	}).WithObjects(&appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{
+		Namespace: reclaim.Namespace, Name: installerName, Labels: map[string]string{"app.kubernetes.io/name": installerName},
+	}}).Build()
 	f.Reconciler = &Reconciler{
 		Client: f.management, Live: f.management, Children: f.children.Cache, Version: capi.V1Beta2, Management: "management", Events: f.recorder,
 	}

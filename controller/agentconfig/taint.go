@@ -41,19 +41,19 @@ func stateOf(node *corev1.Node) reclaim.AgentState {
 func (d desired) mayTakePods() bool {
 	label, labelled := d.node.Labels[reclaim.LabelAgent]
 	check, _ := d.sm.AgentCheck()
-	if check == v1alpha1.AgentCheckOff || labelled && label != reclaim.LabelAgentEnabled {
+	if check == v1alpha1.AgentCheckOff || d.noInstaller || labelled && label != reclaim.LabelAgentEnabled {
 		return true
 	}
 	state := stateOf(d.node)
 	// An agent of an earlier version neither renews its state nor reports whether its list is its own.
-	mayBeOwn := check == v1alpha1.AgentCheckAuto && state.RenewedAt == ""
+	mayBeOwn := check != v1alpha1.AgentCheckCurrentList && state.RenewedAt == ""
 	return !d.silent && (d.acceptsList(state) || mayBeOwn) &&
 		slices.Contains([]string{reclaim.StateArmed, reclaim.StateRequesting, reclaim.StateRequested}, state.State)
 }
 
 func (d desired) acceptsList(state reclaim.AgentState) bool {
 	check, _ := d.sm.AgentCheck()
-	return state.ConfigHash == d.list.hash || check == v1alpha1.AgentCheckOwnList || check == v1alpha1.AgentCheckAuto && state.OwnList
+	return state.ConfigHash == d.list.hash || check == v1alpha1.AgentCheckOwnList || check != v1alpha1.AgentCheckCurrentList && state.OwnList
 }
 
 // planTaints returns one sequence for each Node whose taint has to change.

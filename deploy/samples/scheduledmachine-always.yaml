@@ -4,6 +4,8 @@ kind: ScheduledMachine
 metadata:
   name: spare-1
   namespace: team-a
+  annotations:
+    5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
   schedule:

@@ -5,6 +5,8 @@ kind: ScheduledMachine
 metadata:
   name: render-1
   namespace: team-a
+  annotations:
+    5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
   schedule:

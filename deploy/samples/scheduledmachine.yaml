@@ -7,6 +7,9 @@ metadata:
   name: ws-1
   # The namespace of the Cluster.
   namespace: team-a
+  annotations:
+    # The Node takes no pods without an armed agent, even if its cluster lacks the installer.
+    5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
   schedule:

@@ -104,6 +104,37 @@ func TestNoAgent_UpgradeKeepsTheMachineOfTheShellTool(t *testing.T) {
 	})
 }
 
+// The shell tool of 1.1.0 reports no state, and its users have neither the DaemonSet nor the annotation.
+func TestNoAgent_ClusterWithoutInstallerRequiresNone(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		require.NoError(t, d.w.Child.Delete(t.Context(), sim.Installer()))
+		d.Break(sim.NoAgentImage)
+		d.w.Lent(d.Name)
+		d.awaitCondition("AgentReady=False/NoInstaller", "apply install-child.yaml")
+		d.w.Always("the Node takes pods", time.Hour, d.Schedulable)
+
+		require.NoError(t, d.w.Child.Create(t.Context(), sim.Installer()))
+		d.w.Await("the Node is tainted", 61*time.Second, func() bool { return !d.Schedulable() })
+		require.NoError(t, d.w.Child.Delete(t.Context(), sim.Installer()))
+		d.w.Await("the Node takes pods", 61*time.Second, d.Schedulable)
+		d.reclaim()
+	})
+}
+
+func TestNoAgent_ClusterWithoutInstallerStillRequiresOne(t *testing.T) {
+	each(t, map[string]func(desk){
+		"with the strict check":          func(d desk) { d.Edit(withAgentCheck("strict")) },
+		"if DaemonSets cannot be listed": func(d desk) { d.forbid("list DaemonSet") },
+		"after an agent has reported":    func(d desk) { d.annotateNode(reclaim.AnnotationAgentState, `{"state":"standby"}`) },
+	}, func(t *testing.T, d desk, _ string, change func(desk)) {
+		require.NoError(t, d.w.Child.Delete(t.Context(), sim.Installer()))
+		d.Break(sim.NoAgentImage)
+		d.w.Lent(d.Name)
+		change(d)
+		d.w.Await("the Node is tainted", 61*time.Second, func() bool { return !d.Schedulable() })
+	})
+}
+
 func TestNoAgent_OptOutEndsTheBackoff(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d desk) {
 		d.Break(sim.NoAgentImage)

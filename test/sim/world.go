@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -125,11 +126,18 @@ func newWorld(t *testing.T, o Options) *World {
 	cluster.SetName(ClusterName)
 	require.NoError(t, w.Management.Create(t.Context(), cluster))
 	require.NoError(t, w.Child.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system"}}))
+	require.NoError(t, w.Child.Create(t.Context(), Installer()))
 	if o.Faults {
 		w.faults.plan()
 	}
 	w.lead()
 	return w
+}
+
+// Installer returns the DaemonSet that the child cluster of a new World has.
+func Installer() *appsv1.DaemonSet {
+	const name = "5spot-reclaim-agent"
+	return &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: name, Labels: map[string]string{"app.kubernetes.io/name": name}}}
 }
 
 func (w *World) managementChanged(change apiserver.Change) {

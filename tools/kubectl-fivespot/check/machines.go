@@ -158,6 +158,8 @@ func (c *Checker) agent(sm *machine) []Finding {
 		return warning("no report yet", explained(v1alpha1.ConditionAgentReady))
 	case agent.Status == metav1.ConditionTrue:
 		return ok("armed")
+	case agent.Reason == v1alpha1.ReasonNoInstaller:
+		return warning("pods run without an agent, because the child cluster has no installer", explained(agent.Reason))
 	case c.Now.Sub(agent.LastTransitionTime.Time) < agentDelay,
 		sm.Status.LastScheduledTime != nil && c.Now.Sub(sm.Status.LastScheduledTime.Time) < agentDelay:
 		return warning("not armed yet: "+agent.Reason, "check again in two minutes")

@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
@@ -82,6 +83,7 @@ func (m Model) build(host inventory.Host, namespace string, until time.Time) (*M
 	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, origin: host.Origin}
 	machine.Object["spec"] = m.DeepCopy().Object["spec"]
 	machine.remove(openUntil, "infrastructureSpec.spec.providerID")
+	machine.SetAnnotations(map[string]string{v1alpha1.AgentCheckAnnotation: v1alpha1.AgentCheckStrict})
 	if len(host.Labels) > 0 {
 		machine.SetLabels(host.Labels)
 	}
