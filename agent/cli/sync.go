@@ -17,6 +17,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/installer/cluster"
 	"5spot.finos.org/node-reclaim/agent/installer/hostfs"
 	"5spot.finos.org/node-reclaim/agent/installer/systemd"
+	"5spot.finos.org/node-reclaim/agent/node"
 	unitfile "5spot.finos.org/node-reclaim/systemd"
 )
 
@@ -56,6 +57,13 @@ func keepInSync(ctx context.Context, env Env, log *slog.Logger) error {
 	if err != nil {
 		return &codedError{ExitUsage, err}
 	}
+	// The Service kubernetes is the last choice. It needs other pods on this Node, such as kube-proxy
+	// or k0smotron's HAProxy, which may not start before the agent is armed.
+	servers, err := installer.KubeletServers(ctx, hostfs.At(env.Root), systemd.At(env.Root, unitfile.UnitName), node.Kubeconfigs())
+	if err != nil {
+		log.Warn("reading the kubelet's API server failed", "error", err)
+	}
+	options.Config.Host = cluster.FirstAnswering(ctx, options.Config, append(servers, options.Config.Host))
 	api, err := cluster.Connect(options)
 	if err != nil {
 		return err
@@ -65,7 +73,7 @@ func keepInSync(ctx context.Context, env Env, log *slog.Logger) error {
 	watches.Go(func() { api.Run(watching) })
 	defer watches.Wait()
 	defer done()
-	log.Info("installer started", "version", env.Version, "node", options.NodeName)
+	log.Info("installer started", "version", env.Version, "node", options.NodeName, "server", options.Config.Host)
 	return installer.NewSync(installer.SyncOptions{
 		Installer: newInstaller(env, log), Files: hostfs.At(env.Root), API: api, Clock: env.Clock, Log: log, NodeName: options.NodeName,
 	}).Run(ctx)

@@ -19,6 +19,8 @@ const (
 	// lockPath is in the directory of the record, where only root can write. Otherwise any user
 	// could hold the lock.
 	lockPath = "/var/lib/5spot-reclaim-agent/lock"
+	// serversPath exists only while KubeletServers runs.
+	serversPath = "/var/lib/5spot-reclaim-agent/servers"
 	// readyPath is in the pod's own volume, to which the host's users have no access.
 	readyPath = "/run/5spot-installer/ready"
 

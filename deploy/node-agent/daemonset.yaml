@@ -38,7 +38,7 @@ spec:
       priorityClassName: system-node-critical
       serviceAccountName: 5spot-reclaim-agent
       # The pod uses the host's network, so that it can install and uninstall the agent without a
-      # CNI. It opens no port, which is why the readiness probe is an exec.
+      # CNI or kube-proxy. It opens no port, which is why the readiness probe is an exec.
       hostNetwork: true
       dnsPolicy: Default
       hostPID: false

@@ -72,8 +72,8 @@ func (s *environment) installChild(release string) {
 	s.kubectl("apply", "--server-side", "-f", filepath.Join(release, "install-child.yaml"))
 	s.kubectl("-n", reclaim.Namespace, "patch", "daemonset", daemonSet, "--type=json", // there is no registry to pull from
 		`--patch=[{"op":"add","path":"/spec/template/spec/containers/0/imagePullPolicy","value":"Never"}]`)
-	host, port := s.childAddress() // without kube-proxy, pods cannot use the Service
-	s.kubectl("-n", reclaim.Namespace, "set", "env", "daemonset/"+daemonSet, "KUBERNETES_SERVICE_HOST="+host, "KUBERNETES_SERVICE_PORT="+port)
+	// As with k0smotron's spec.ingress, the Service kubernetes does not answer while the Node is tainted.
+	s.kubectl("-n", reclaim.Namespace, "set", "env", "daemonset/"+daemonSet, "KUBERNETES_SERVICE_HOST=127.0.0.1", "KUBERNETES_SERVICE_PORT=1")
 }
 
 func (s *environment) loadImage(release string) {
