@@ -26,7 +26,7 @@ Everything keeps running until Ctrl-C. In another terminal:
   kill %[7]d                                  # close java; otherwise the machine is removed again
   kubectl fivespot -n %[4]s return %[5]s
   kubectl -n %[4]s wait sm %[5]s --for=jsonpath={.status.phase}=Active --timeout=2m
-  kubectl -n %[4]s events --for scheduledmachines.v1alpha1.5spot.finos.org/%[5]s
+  kubectl -n %[4]s events --for scheduledmachine/%[5]s
   kubectl --kubeconfig %[6]s get nodes,pods -A   # the child cluster
 `, filepath.Dir(d.env.Management.Kubectl()), filepath.Dir(plugin), management, testenv.Namespace, nodeName, child, d.javaPID)
 	<-ctx.Done()

@@ -194,10 +194,7 @@ func (r *Reconciler) warn(ctx context.Context, sm *v1alpha1.ScheduledMachine, id
 		Reason:              reason,
 		Note:                note,
 		Type:                corev1.EventTypeWarning,
-		Regarding: corev1.ObjectReference{
-			APIVersion: v1alpha1.GroupVersion.String(), Kind: "ScheduledMachine",
-			Namespace: sm.Namespace, Name: sm.Name, UID: sm.UID,
-		},
+		Regarding:           *events.Regarding(sm),
 	}
 	err = r.Client.Create(ctx, event)
 	switch {

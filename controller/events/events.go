@@ -87,6 +87,15 @@ func AlreadyRunning(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, was,
 // and the recorder drops them.
 const noteLimit = 1024
 
+// Regarding returns the reference of an event. It has the API version that kubectl prefers, because
+// `kubectl events --for` selects by that.
+func Regarding(sm *v1alpha1.ScheduledMachine) *corev1.ObjectReference {
+	return &corev1.ObjectReference{
+		APIVersion: v1alpha1.GroupVersion.Group + "/v1beta1", Kind: "ScheduledMachine",
+		Namespace: sm.Namespace, Name: sm.Name, UID: sm.UID, ResourceVersion: sm.ResourceVersion,
+	}
+}
+
 func send(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, kind, reason, note string) {
-	to.Eventf(sm, nil, kind, reason, "Reconcile", "%s", strings.ToValidUTF8(note[:min(len(note), noteLimit)], ""))
+	to.Eventf(Regarding(sm), nil, kind, reason, "Reconcile", "%s", strings.ToValidUTF8(note[:min(len(note), noteLimit)], ""))
 }

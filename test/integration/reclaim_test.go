@@ -33,6 +33,9 @@ func TestReclaim_RemovesMachine(t *testing.T) {
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, removals.Deletes["5spot-controller"], podsPerHost)
 	require.Zero(t, removals.Evictions)
+	eventually(t, func(c *assert.CollectT) {
+		require.Regexp(c, `(?s)Active.*EmergencyReclaim`, kubectl(t, l.Management, "events -n team-a --for scheduledmachine/ws-1"))
+	})
 
 	t.Run("metrics and logs", requireMetrics)
 	t.Run("every query of the dashboard returns values", func(t *testing.T) { requireDashboardValues(t, prometheus) })

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/sim/replica"
@@ -113,8 +113,8 @@ type recorder struct{ w *World }
 // Eventf implements events.EventRecorder.
 func (r recorder) Eventf(regarding, _ runtime.Object, kind, reason, _, note string, args ...any) {
 	event := &eventsv1.Event{Type: kind, Reason: reason, Note: fmt.Sprintf(note, args...)}
-	if object, ok := regarding.(client.Object); ok {
-		event.Regarding.Name = object.GetName()
+	if object, ok := regarding.(*corev1.ObjectReference); ok {
+		event.Regarding = *object
 	}
 	r.w.loop.Submit("Event", func() { r.w.eventStored(event) })
 }
