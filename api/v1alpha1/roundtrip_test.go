@@ -40,7 +40,7 @@ func (s server) acceptsTheSample(t *testing.T) {
 func (s server) fillsDefaults(t *testing.T) {
 	s.create(t, fromFile(t, "weekend-cron.yaml"))
 	spec := s.stored(t, "weekend").Object["spec"].(map[string]any)
-	require.Equal(t, map[string]any{"cron": "* * * * 0,6"}, spec["schedule"], "a default would also be stored in references")
+	require.Equal(t, map[string]any{"cron": "* * * * 0,6", "enabled": true, "timezone": "UTC"}, spec["schedule"], "clients of 1.1.0 read both")
 	require.EqualValues(t, 50, spec["priority"])
 	require.Equal(t, "5m", spec["gracefulShutdownTimeout"])
 	require.Equal(t, "5m", spec["nodeDrainTimeout"])

@@ -78,16 +78,18 @@ type Schedule struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[ \\\\t]*[0-9A-Za-z*,/?-]+([ \\\\t]+[0-9A-Za-z*,/?-]+){4}[ \\\\t]*$')",message="spec.schedule.cron: five fields, minute, hour, day of month, month and day of week, for example '* 9-17 * * 1-5'"
 	Cron string `json:"cron,omitempty"`
 
-	// timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. Default: UTC.
+	// timezone is the IANA name of the schedule's time zone, for example Europe/Berlin.
 	// A referenced TimeBasedSpotSchedule or CapitalMarketsSchedule has its own.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:default=UTC
 	Timezone string `json:"timezone,omitempty"`
 
 	// enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
-	// true. Default: true.
+	// true.
 	// +optional
+	// +kubebuilder:default=true
 	Enabled *bool `json:"enabled,omitempty"`
 }
 

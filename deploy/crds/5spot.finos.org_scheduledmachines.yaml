@@ -517,9 +517,10 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   enabled:
+                    default: true
                     description: |-
                       enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
-                      true. Default: true.
+                      true.
                     type: boolean
                   except:
                     description: |-
@@ -580,8 +581,9 @@ spec:
                     pattern: ^2[0-9]{3}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])$
                     type: string
                   timezone:
+                    default: UTC
                     description: |-
-                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. Default: UTC.
+                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin.
                       A referenced TimeBasedSpotSchedule or CapitalMarketsSchedule has its own.
                     maxLength: 64
                     minLength: 1
@@ -1734,9 +1736,10 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   enabled:
+                    default: true
                     description: |-
                       enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
-                      true. Default: true.
+                      true.
                     type: boolean
                   except:
                     description: |-
@@ -1797,8 +1800,9 @@ spec:
                     pattern: ^2[0-9]{3}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])$
                     type: string
                   timezone:
+                    default: UTC
                     description: |-
-                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. Default: UTC.
+                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin.
                       A referenced TimeBasedSpotSchedule or CapitalMarketsSchedule has its own.
                     maxLength: 64
                     minLength: 1

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"cmp"
+	"maps"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -88,7 +89,11 @@ func testOrigin(t *testing.T, o origin) {
 	await(t, lent, "phase:Active", "ready:true", "reason:TaintsApplied", "reason:Installing")
 	await(t, disabled, "phase:Disabled", "ready:false")
 	for sm, spec := range specs {
-		require.Subset(t, sm.Object["spec"], spec)
+		upgraded := runtime.DeepCopyJSONValue(spec).(map[string]any)
+		schedule := map[string]any{"enabled": true, "timezone": "UTC"} // the defaults
+		maps.Copy(schedule, upgraded["schedule"].(map[string]any))
+		upgraded["schedule"] = schedule
+		require.Subset(t, sm.Object["spec"], upgraded)
 	}
 	if o.version == "v1beta1" {
 		await(t, lent, "reason:KataNotSupported", "TimeBasedSpotSchedule always is active", "afterReclaim:DisableSchedule")
