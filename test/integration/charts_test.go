@@ -3,6 +3,7 @@ package integration
 import (
 	"encoding/json"
 	"maps"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -22,7 +23,10 @@ import (
 	"5spot.finos.org/node-reclaim/test/compat/released"
 )
 
-const digest = "@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+const (
+	repository = "registry.example.org/platform/5spot"
+	digest     = "@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+)
 
 // If the schema lacks a flag, Helm cannot set it. If the controller lacks it, it does not start.
 func TestSchema_HasFlagsOfController(t *testing.T) {
@@ -54,7 +58,7 @@ func TestChart_RendersInstallManifests(t *testing.T) {
 	for _, role := range []string{"management", "child"} {
 		t.Run(role, func(t *testing.T) {
 			dir := t.TempDir()
-			tree.Run(t, "env", "SOURCE_DATE_EPOCH=0", "hack/install-files.sh", role, "v0.1.0", "registry.example.org/platform/5spot"+digest, dir)
+			tree.Run(t, "env", "SOURCE_DATE_EPOCH=0", "hack/install-files.sh", role, "v0.1.0", repository+digest, dir)
 			c := chart{program, filepath.Join(dir, "5spot-"+role+"-0.1.0.tgz")}
 			if role == "management" {
 				t.Run("values", c.testValues)
@@ -78,6 +82,10 @@ func TestChart_RendersInstallManifests(t *testing.T) {
 				"--set=tolerations[0].operator=Exists,tolerations[0].effect=NoSchedule")
 			require.NoError(t, err, placed)
 			require.Regexp(t, `(?s)imagePullSecrets: \S+"registry".*nodeSelector: \S+"zurich".*tolerations: \S+"NoSchedule"`, placed)
+
+			for _, commit := range released.Commits()[1:] { // the first release had no charts
+				t.Run("reuses the values of "+commit, func(t *testing.T) { c.testReusedValues(t, role, commit) })
+			}
 
 			// Helm creates the namespace of the release, and fails if the chart contains it as well.
 			delete(want, "Namespace 5spot-system")
@@ -106,6 +114,19 @@ func (c chart) testValues(t *testing.T) {
 		out, err := c.helm(t, "template", "5spot", "--set="+wrong)
 		require.Error(t, err, wrong)
 		require.Contains(t, out, "values don't meet the specifications of the schema", wrong)
+	}
+}
+
+// `helm upgrade --reuse-values` replaces values.yaml by that of the installed chart.
+func (c chart) testReusedValues(t *testing.T, role, commit string) {
+	dir := released.Tree(t.TempDir())
+	dir.Run(t, "tar", "--extract", "--strip-components=1", "--file="+c.file)
+	values := released.Checkout(t, commit).Read(t, "tools/charts/"+role+"/values.yaml")
+	values = strings.NewReplacer("IMAGE_REPOSITORY", repository, "IMAGE_DIGEST", digest[1:]).Replace(values)
+	require.NoError(t, os.WriteFile(dir.Path("values.yaml"), []byte(values), 0o600))
+	upgraded := chart{c.program, string(dir)}
+	for _, flags := range [][]string{nil, {"--set=nodeSelector.site=zurich"}} {
+		require.Equal(t, c.template(t, flags...), upgraded.template(t, flags...))
 	}
 }
 

@@ -10,5 +10,5 @@ patches:
       - {op: replace, path: /spec/template/spec/containers/0/image, value: "{{ .Values.image.repository }}@{{ .Values.image.digest }}"}
       - {op: replace, path: /spec/template/spec/containers/0/resources, value: "{{ toJson .Values.resources }}"}
       - {op: add, path: /spec/template/spec/imagePullSecrets, value: []} # kustomize requires a list
-      - {op: add, path: /spec/template/spec/nodeSelector, value: "{{ optional }}"}
-      - {op: add, path: /spec/template/spec/tolerations, value: "{{ optional }}"}
+      - {op: add, path: /spec/template/spec/nodeSelector, value: '{{ include "5spot.nodeSelector" . }}'}
+      - {op: add, path: /spec/template/spec/tolerations, value: '{{ include "5spot.tolerations" . }}'}
