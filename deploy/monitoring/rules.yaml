@@ -15,7 +15,7 @@ spec:
           # The other terms are 0 for an installation whose pods are down or gone, and if none is scraped.
           expr: >-
             (sum by (cluster, namespace) (max by (cluster, namespace, pod, instance) (fivespot_leader))
-            or 0 * max by (cluster, namespace) (up{job=~"5spot-controller.*"})
+            or 0 * max by (cluster, namespace) (up{job=~"(5|five)spot-controller.*"})
             or 0 * max by (cluster, namespace) (max_over_time(fivespot_leader[1d]))
             or on () vector(0)) != 1
           for: 30s

@@ -79,12 +79,13 @@ tests:
       - {series: 'fivespot_leader{namespace="a",pod="a1",job="old"}', values: 1x240}
       - {series: 'fivespot_leader{namespace="a",pod="a2",job="new"}', values: 0x240}
       - {series: 'fivespot_leader{namespace="gone",pod="b1",job="new"}', values: 1x40 stale}
-      - {series: 'up{namespace="down",pod="c1",job="5spot-controller"}', values: _x40 0x200}
+      - {series: 'up{namespace="down",pod="c1",job="fivespot-controller-metrics"}', values: _x40 0x200}
+      - {series: 'up{namespace="down-1.0",pod="d1",job="5spot-controller-metrics"}', values: _x40 0x200}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 9m, exp_samples: []}
       - expr: count by (namespace) (ALERTS{alertstate="firing",alertname="FiveSpotNoLeader"})
         eval_time: 1h
-        exp_samples: [{labels: '{namespace="gone"}', value: 1}, {labels: '{namespace="down"}', value: 1}]
+        exp_samples: [{labels: '{namespace="gone"}', value: 1}, {labels: '{namespace="down"}', value: 1}, {labels: '{namespace="down-1.0"}', value: 1}]
 
   - name: an owner without protection is one alert of the installation
     interval: 1m
