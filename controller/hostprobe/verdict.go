@@ -71,7 +71,7 @@ func awaySince(sm *v1alpha1.ScheduledMachine) *time.Time {
 
 func waitingForVolumes(sm *v1alpha1.ScheduledMachine, since time.Time) string {
 	return fmt.Sprintf("Pods with volumes stay, because the host may still write to them. If it is switched off, not asleep: "+
-		"kubectl -n %s annotate --overwrite sm %s %s=%s. ", sm.Namespace, sm.Name, v1alpha1.HostOffAnnotation, since.UTC().Format(time.RFC3339))
+		"kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot. ", sm.Namespace, sm.Name, v1alpha1.HostOffAnnotation, since.UTC().Format(time.RFC3339))
 }
 
 // givenUp reports whether the Machine has to be deleted although its host does not answer, because
@@ -85,7 +85,7 @@ func givenUp(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, 
 // deleted.
 func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) string {
 	return fmt.Sprintf("Host %s does not answer over SSH, so Machine %s stays until it does, for %d days at most. If the address is wrong, correct it in %s %s. "+
-		"To abandon the host with k0s on it: kubectl -n %s annotate --overwrite sm %s %s=%s",
+		"To abandon the host with k0s on it: kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot",
 		address, machine.GetName(), int(AbandonDelay/(24*time.Hour)), sm.Spec.InfrastructureSpec.Kind, capi.InfrastructureName(machine),
 		sm.Namespace, sm.Name, v1alpha1.AbandonAnnotation, machine.GetUID())
 }

@@ -49,7 +49,7 @@ spec:
           image: 5spot-controller
           # To suspend all removals that Nodes request, for example after the rollout of a pattern
           # that matches too much:
-          #   kubectl -n 5spot-system set env deployment/5spot-controller FIVESPOT_SUSPEND_EJECT=true
+          #   kubectl -n 5spot-system set env deployment/5spot-controller FIVESPOT_SUSPEND_EJECT=true --field-manager=5spot
           # The controller reads the variable when it starts. The old pods act until the new ones
           # are ready, so delete them as well:
           #   kubectl -n 5spot-system delete pod -l app.kubernetes.io/name=5spot-controller

@@ -1,5 +1,5 @@
 # For a management cluster with deploy/controller and the Prometheus operator:
-#   kubectl label namespace NAMESPACE-OF-PROMETHEUS 5spot.finos.org/metrics=true
+#   kubectl label namespace NAMESPACE-OF-PROMETHEUS 5spot.finos.org/metrics=true --field-manager=5spot
 #   kubectl apply --server-side -k deploy/monitoring
 #
 # Without the operator: scrape port 8080 of both replicas, and import dashboard.json into Grafana.

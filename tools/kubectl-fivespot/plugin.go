@@ -106,7 +106,8 @@ func connect(from clientcmd.ClientConfig) (client.Client, error) {
 	if err := errors.Join(v1alpha1.AddToScheme(scheme), clientgoscheme.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
-	return client.New(config, client.Options{Scheme: scheme})
+	// Flux removes the fields of every manager whose name begins with kubectl, as the default does.
+	return client.New(config, client.Options{Scheme: scheme, FieldOwner: "5spot"})
 }
 
 // machines reads and writes the ScheduledMachines that a command works on.

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,6 +63,9 @@ func TestCommands_OnAPIServer(t *testing.T) {
 	sm := s.stored(t, "team-a")
 	require.Equal(t, "r-1", sm.Annotations[v1alpha1.ReleaseAnnotation])
 	require.True(t, sm.Spec.IsEnabled())
+	require.True(t, slices.ContainsFunc(sm.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Manager == "5spot" && strings.Contains(entry.FieldsV1.String(), v1alpha1.ReleaseAnnotation)
+	}), "Flux removes what a manager named kubectl-fivespot has written")
 
 	for _, denied := range []struct {
 		args   []string
@@ -75,7 +80,7 @@ func TestCommands_OnAPIServer(t *testing.T) {
 		require.ErrorContains(t, err, denied.advice)
 		require.Empty(t, out)
 	}
-	require.Empty(t, s.stored(t, "team-b").Annotations)
+	require.NotContains(t, s.stored(t, "team-b").Annotations, v1alpha1.ReleaseAnnotation)
 }
 
 func start(t *testing.T) (*server, *controlplane.ControlPlane) {
