@@ -25,6 +25,18 @@ import (
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
+// webhookOnLentNode is never called, because no pods are created.
+const webhookOnLentNode = `---
+{apiVersion: v1, kind: Service, metadata: {name: policy, namespace: lab}, spec: {ports: [{port: 443}]}}
+---
+{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: policy, namespace: lab, labels: {kubernetes.io/service-name: policy}},
+  addressType: IPv4, endpoints: [{addresses: [192.0.2.1], nodeName: ws-1}]}
+---
+{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: policy}, webhooks: [{name: policy.example.org,
+  admissionReviewVersions: [v1], sideEffects: None, clientConfig: {service: {namespace: lab, name: policy}},
+  rules: [{apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}]}]}
+`
+
 // firstHour follows the tutorial, then breaks the installation. The API server is its own child
 // cluster, and no controller runs.
 func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
@@ -74,6 +86,14 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	require.NoError(t, err)
 	require.True(t, open.Active(time.Now()))
 	finds(check.Warning, "templates ok", "ssh-keys ok", "addresses ok", "hosts ok")
+
+	kubectl("apply -f "+file(t, webhookOnLentNode), "-n lab create deployment k0smotron --image=none",
+		`-n lab patch deployment k0smotron --type=merge -p {"metadata":{"labels":{"cluster.x-k8s.io/provider":"infrastructure-k0sproject-k0smotron"}},`+
+			`"spec":{"template":{"spec":{"containers":[{"name":"manager","image":"none","resources":{"limits":{"memory":"32Mi"}}}]}}}}`)
+	finds(check.Warning, `children warning the webhook "policy.example.org"`, "k0smotron warning the memory limit of k0smotron, 32Mi")
+	kubectl(`-n lab patch endpointslice policy --type=json -p [{"op":"add","path":"/endpoints/-","value":{"addresses":["192.0.2.2"],"nodeName":"server"}}]`,
+		"-n lab set resources deployment k0smotron -c manager --limits=memory=128Mi")
+	finds(check.Warning, "children ok", "k0smotron ok")
 
 	_, err = fivespot("lend", "ws-2", "--address=127.0.0.2", "--like=ws-1")
 	require.NoError(t, err)

@@ -71,6 +71,7 @@ func (c *Checker) Run(ctx context.Context) Report {
 	case len(c.machines) == 0:
 		report.add("machines", Finding{Level: OK, Message: "none in " + c.place(), Next: "kubectl fivespot lend --help"})
 	default:
+		report.add("k0smotron", c.k0smotron(ctx)...)
 		c.fleet(ctx, &report)
 	}
 	return report

@@ -88,7 +88,7 @@ func (c *Checker) kubeconfig(ctx context.Context, of child) []Finding {
 	case of.reference.Name == "" && secret.Type != childcluster.SecretType:
 		return failure("the Secret "+name+" does not have the type "+childcluster.SecretType, "delete it if Cluster API did not create it")
 	}
-	found, err := inspectChild(ctx, secret.Data[key])
+	found, err := inspectChild(ctx, secret.Data[key], c.lentNodes(of))
 	switch err = childcluster.Explain(err); {
 	case errors.Is(err, childcluster.ErrNotAnswering):
 		return warning("not checked: the API server does not answer this computer", "run the check from a network that reaches it")
@@ -100,7 +100,7 @@ func (c *Checker) kubeconfig(ctx context.Context, of child) []Finding {
 
 // inspectChild treats the kubeconfig as the controller does: a tenant could otherwise run programs and
 // read files on the administrator's computer.
-func inspectChild(ctx context.Context, kubeconfig []byte) ([]Finding, error) {
+func inspectChild(ctx context.Context, kubeconfig []byte, lent []string) ([]Finding, error) {
 	ctx, cancel := context.WithTimeout(ctx, childTimeout)
 	defer cancel()
 	config, httpClient, err := childcluster.Direct(ctx, kubeconfig)
@@ -126,5 +126,5 @@ func inspectChild(ctx context.Context, kubeconfig []byte) ([]Finding, error) {
 		return nil, err
 	}
 	found[0].Message += fmt.Sprintf(", agent %.63s", versionOf(installer.Labels))
-	return append(found, policies(ctx, api, "child", installChild)...), nil
+	return slices.Concat(found, policies(ctx, api, "child", installChild), webhooks(ctx, api, installer.Spec.Template.Labels, lent)), nil
 }
