@@ -60,16 +60,15 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 		return []*lend.Machine{{Model: stored}}, err
 	}
 	found, err := o.hosts(cmd, names)
+	printNotes(cmd, o.columnNotes(found.Columns), found.Notes) // a wrong column also explains an error
 	if err != nil {
 		return nil, err
-	}
-	for _, note := range found.Notes {
-		cmd.PrintErrln(printable(note))
 	}
 	model, err := p.model(cmd.Context(), o)
 	if err != nil {
 		return nil, err
 	}
+	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), model.Warnings())
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
 	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -23,6 +24,8 @@ type lendOptions struct {
 	programs                                          []string
 	// host has the flags that are fields of an inventory.
 	host map[string]*string
+	// columns has the titles of an inventory's columns by field.
+	columns map[string]string
 }
 
 func (p *plugin) lendCommand() *cobra.Command {
@@ -56,6 +59,7 @@ port, ssh-user, ssh-key, ssh-secret, timezone and labels.`,
 		o.host[field] = flags.String(field, "", usage)
 	}
 	flags.StringVar(&o.from, "from", "", "Inventory, or - for standard input")
+	flags.StringToStringVar(&o.columns, "column", nil, "Title of a field's column, as name=Asset; port= for none")
 	flags.StringVar(&o.like, "like", "", "Model: a ScheduledMachine, or a manifest with one")
 	flags.StringVar(&o.cluster, "cluster-name", "", "Child cluster, if the namespace has several")
 	flags.StringVar(&o.k0sVersion, "k0s-version", "", "Version of k0s (default: the model's or cluster's)")
@@ -69,6 +73,11 @@ port, ssh-user, ssh-key, ssh-secret, timezone and labels.`,
 
 func (o *lendOptions) check(names []string) error {
 	o.dryRun = strings.ToLower(o.dryRun)
+	for field := range o.columns {
+		if o.from == "" || o.host[field] == nil && field != inventory.Name {
+			return fmt.Errorf("--column %s: give --from, and one of the fields name, %s", field, strings.Join(slices.Sorted(maps.Keys(o.host)), ", "))
+		}
+	}
 	switch {
 	case !slices.Contains([]string{"none", "client", "server"}, o.dryRun):
 		return fmt.Errorf("--dry-run=%s: choose none, client or server", o.dryRun)
@@ -149,12 +158,12 @@ func (o *lendOptions) hosts(cmd *cobra.Command, names []string) (inventory.Inven
 		host, err := inventory.New(fields, nil)
 		return inventory.Inventory{Hosts: []inventory.Host{host}}, err
 	case "-":
-		return inventory.Read(cmd.InOrStdin(), "stdin", fields)
+		return inventory.Read(cmd.InOrStdin(), "stdin", fields, o.columns)
 	}
 	file, err := os.Open(o.from)
 	if err != nil {
 		return inventory.Inventory{}, fmt.Errorf("--from: %w", err)
 	}
 	defer file.Close()
-	return inventory.Read(file, o.from, fields)
+	return inventory.Read(file, o.from, fields, o.columns)
 }

@@ -1,17 +1,19 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/controller/schedule"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
@@ -44,16 +46,18 @@ func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {
 		if err != nil {
 			return model, err
 		}
-		return model, model.Set(map[string]any{"schedule.timezone": localZone()})
+		zone, _ := localZone()
+		return model, model.Set(map[string]any{"schedule.timezone": zone})
 	}
 	like = strings.TrimPrefix(like, "sm/")
 	if !strings.ContainsAny(like, `/\`) && !slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(like))) {
 		return p.existing(ctx, like, "give --like an existing one or a manifest, or leave it out")
 	}
-	manifest, err := os.ReadFile(like)
+	manifest, err := os.Open(like)
 	if err != nil {
 		return lend.Model{}, fmt.Errorf("--like: %w", err)
 	}
+	defer manifest.Close()
 	model, err := lend.Parse(manifest)
 	if err != nil {
 		return model, fmt.Errorf("--like %s: %w", like, err)
@@ -79,14 +83,17 @@ func machineName(typed string) string {
 	return strings.TrimPrefix(strings.ToLower(inventory.Clean(typed)), "sm/")
 }
 
-// localZone returns the IANA name of the user's time zone, or UTC where it is unknown, as on Windows.
-func localZone() string {
-	link, _ := os.Readlink("/etc/localtime")
-	_, system, _ := strings.Cut(link, "zoneinfo/")
-	for _, name := range []string{os.Getenv("TZ"), system} {
-		if _, err := time.LoadLocation(name); name != "" && err == nil {
-			return name
+// localZone returns the IANA name of the user's time zone. known is false if it returns the system's
+// zone instead of the one in TZ, or UTC instead of the system's, as on Windows.
+func localZone() (name string, known bool) {
+	for i, source := range []string{cmp.Or(strings.TrimPrefix(os.Getenv("TZ"), ":"), "/etc/localtime"), "/etc/localtime"} {
+		if link, err := os.Readlink(source); err == nil && filepath.IsAbs(source) && !strings.Contains(source, "zoneinfo/") {
+			source = link
+		}
+		name = regexp.MustCompile(`^(.*zoneinfo/)?(posix/|right/)?`).ReplaceAllString(source, "")
+		if _, err := schedule.ParseZone("TZ", name); err == nil && name != "" {
+			return name, i == 0
 		}
 	}
-	return "UTC"
+	return "UTC", false
 }

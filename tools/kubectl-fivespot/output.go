@@ -7,6 +7,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
 
 	"sigs.k8s.io/yaml"
 )
@@ -29,15 +31,35 @@ func (p *plugin) print(found any, table func(io.Writer) error) error {
 	if err := write(&out); err != nil {
 		return err
 	}
-	text := []byte(printable(out.String()))
-	if p.output == "yaml" {
-		var err error
-		if text, err = yaml.JSONToYAML(text); err != nil {
-			return err
+	text, err := p.encode(out.String())
+	if err == nil {
+		_, err = p.out.Write(text)
+	}
+	return err
+}
+
+// encode makes a table or JSON safe for a terminal. Values in JSON and YAML stay the same.
+func (p *plugin) encode(text string) ([]byte, error) {
+	if !p.structured() {
+		return []byte(printable(text)), nil
+	}
+	var escaped []byte
+	for _, r := range text {
+		switch high, low := utf16.EncodeRune(r); {
+		case r == '\n' || unicode.IsPrint(r):
+			escaped = utf8.AppendRune(escaped, r)
+		case p.output == "yaml": // has no surrogate pairs
+			escaped = fmt.Appendf(escaped, `\U%08x`, r)
+		case high != unicode.ReplacementChar:
+			escaped = fmt.Appendf(escaped, `\u%04x\u%04x`, high, low)
+		default:
+			escaped = fmt.Appendf(escaped, `\u%04x`, r)
 		}
 	}
-	_, err := p.out.Write(text)
-	return err
+	if p.output == "yaml" {
+		return yaml.JSONToYAML(escaped)
+	}
+	return escaped, nil
 }
 
 // printable replaces control characters, which could change the terminal: reasons and messages

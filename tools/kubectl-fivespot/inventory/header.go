@@ -10,8 +10,8 @@ import (
 // titles returns the titles of each field's column, the most specific one first.
 func titles() map[string][]string {
 	return map[string][]string{
-		Name:      {"machinename", "computername", "workstation", "machine", "computer", "name", "hostname", "host", "node"},
-		Address:   {"ipaddress", "ipv4address", "ip", "ipv4", "address", "fqdn", "dnsname", "hostname", "host"},
+		Name:      {"machinename", "computername", "workstation", "machine", "computer", "name", "hostname", "host", "node", "assetname"},
+		Address:   {"ipaddress", "ipv4address", "ip", "ipv4", "address", "fqdn", "dnsname", "hostname", "host", "dnshostname"},
 		Port:      {"sshport", "port"},
 		User:      {"sshuser", "login", "user", "username"},
 		KeyFile:   {"sshkey", "sshkeyfile", "keyfile"},
@@ -40,42 +40,44 @@ func title(cell string) string {
 	}, cell)
 }
 
-// parseHeader returns nil if the row does not have columns for name and address.
-func parseHeader(cells []string) *header {
+// parseHeader returns nil if the row lacks the column for name or address, or a chosen one.
+func parseHeader(cells []string, chosen map[string]string) *header {
 	h, free, known := &header{cells, map[string]int{}}, make([]string, len(cells)), titles()
 	for i, cell := range cells {
 		free[i] = title(cell)
 	}
 	for _, field := range []string{Name, Address, Port, User, KeyFile, KeySecret, Timezone, Labels} {
-		for _, candidate := range known[field] {
-			if i := slices.Index(free, candidate); i >= 0 {
-				h.columns[field], free[i] = i, ""
-				break
-			}
+		want, isChosen := chosen[field]
+		i := slices.IndexFunc(cells, func(cell string) bool { return want != "" && title(cell) == title(want) })
+		for rest := known[field]; i < 0 && !isChosen && len(rest) > 0; rest = rest[1:] {
+			i = slices.Index(free, rest[0])
 		}
-		if _, found := h.columns[field]; !found && (field == Name || field == Address) {
+		if i >= 0 {
+			h.columns[field], free[i] = i, ""
+		} else if want != "" || field == Name || field == Address {
 			return nil
 		}
 	}
 	return h
 }
 
-// ignored returns the titles of the other columns. It is an error if one repeats a used title.
-func (h *header) ignored() ([]string, error) {
-	used := map[string]int{}
-	for _, i := range h.columns {
-		used[title(h.cells[i])] = i
+// noteColumns records which columns are used. It is an error if another one repeats a used title.
+func (f *file) noteColumns() error {
+	f.Columns = map[string]string{}
+	ignored := slices.Clone(f.header.cells)
+	for field, i := range f.header.columns {
+		f.Columns[field], ignored[i] = f.header.cells[i], ""
 	}
-	var ignored []string
-	for i, cell := range h.cells {
-		switch column, found := used[title(cell)]; {
-		case found && column != i:
-			return nil, fmt.Errorf("two columns have the title %q; rename one", cell)
-		case !found && cell != "":
-			ignored = append(ignored, cell)
+	ignored = slices.DeleteFunc(ignored, func(cell string) bool { return cell == "" })
+	for _, used := range f.Columns {
+		if slices.ContainsFunc(ignored, func(cell string) bool { return title(cell) == title(used) }) {
+			return fmt.Errorf("%stwo columns have the title %q; rename one", f.origin(), used)
 		}
 	}
-	return ignored, nil
+	if len(ignored) > 0 {
+		f.Notes = append(f.Notes, fmt.Sprintf("%scolumns not used: %.40q", f.origin(), ignored))
+	}
+	return nil
 }
 
 // fields returns the values of a row, without the placeholders for an empty cell.

@@ -8,12 +8,13 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 
 	"golang.org/x/text/width"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
+
+	"5spot.finos.org/node-reclaim/controller/schedule"
 )
 
 // Fields of a host. Each is the name of a column and, except for Name, of a flag.
@@ -53,8 +54,11 @@ func New(fields, defaults map[string]string) (Host, error) {
 		}
 	}
 	h := Host{
-		Name: strings.ToLower(f[Name]), Address: Canonical(f[Address]), User: strings.ToLower(strings.TrimSuffix(f[User], ".")),
+		Name: strings.ToLower(f[Name]), Address: Canonical(f[Address]), User: strings.TrimSuffix(f[User], "."),
 		KeyFile: f[KeyFile], KeySecret: strings.ToLower(f[KeySecret]), Timezone: f[Timezone],
+	}
+	if strings.EqualFold(h.User, "root") {
+		h.User = "root"
 	}
 	var err error
 	if h.Port, err = parsePort(f[Port]); err != nil {
@@ -90,7 +94,8 @@ func Canonical(address string) string {
 	return strings.TrimSuffix(strings.ToLower(address), ".")
 }
 
-// splitAddress moves the parts of an address such as admin@ws-1:2222 to their fields.
+// splitAddress moves the parts of an address such as admin@ws-1:2222 to their fields. It removes a
+// mask, unless the address is that of the network.
 func splitAddress(f map[string]string) error {
 	whole, parts := f[Address], map[string]string{}
 	f[Address] = strings.TrimPrefix(whole, "ssh://")
@@ -99,6 +104,8 @@ func splitAddress(f map[string]string) error {
 	}
 	if host, port, err := net.SplitHostPort(f[Address]); err == nil {
 		f[Address], parts[Port] = host, port
+	} else if ip, err := netip.ParsePrefix(f[Address]); err == nil && (ip != ip.Masked() || ip.IsSingleIP()) {
+		f[Address] = ip.Addr().String()
 	}
 	for field, part := range parts {
 		if f[field] != "" && f[field] != part {
@@ -124,14 +131,14 @@ func parsePort(text string) (int, error) {
 }
 
 func (h Host) validate() error {
-	_, zoneErr := time.LoadLocation(h.Timezone)
+	_, zoneErr := schedule.ParseZone(Timezone, h.Timezone)
 	switch {
 	case !isName(h.Name) || len(h.Name) > validation.DNS1123LabelMaxLength:
 		return fmt.Errorf("name %.80q is not valid; use 1 to 63 letters, digits, '-' and '.', for example ws-1", h.Name)
 	case h.Address == "":
 		return fmt.Errorf("%s has no address; give its IP address or DNS name", h.Name)
 	case !isAddress(h.Address):
-		return fmt.Errorf("address %.80q is not valid; give one DNS name, or one IP address without leading zeros and mask", h.Address)
+		return fmt.Errorf("address %.80q is not valid; give one DNS name, or the IP address of one host without leading zeros", h.Address)
 	case strings.ContainsFunc(h.User, unicode.IsSpace):
 		return fmt.Errorf("user %.80q is not valid; give the login for SSH, for example root", h.User)
 	case h.KeyFile != "" && h.KeySecret != "":

@@ -28,13 +28,16 @@ const (
 // Inventory is the content of a file.
 type Inventory struct {
 	Hosts []Host
+	// Columns has the title of each field's column.
+	Columns map[string]string
 	// Notes name the columns and rows that were not used.
 	Notes []string
 }
 
 // Read reads a CSV file, whose key files are relative to path. defaults has the values of empty
-// cells. The error has one line for each invalid row.
-func Read(from io.Reader, path string, defaults map[string]string) (Inventory, error) {
+// cells. columns has the title of a field's column, or "" for none, where the usual titles do not
+// apply. The error has one line for each invalid row.
+func Read(from io.Reader, path string, defaults, columns map[string]string) (Inventory, error) {
 	text, err := decode(from)
 	if err != nil {
 		return Inventory{}, fmt.Errorf("%s: %w", path, err)
@@ -43,13 +46,13 @@ func Read(from io.Reader, path string, defaults map[string]string) (Inventory, e
 		f := &file{path: path, defaults: defaults, rows: csv.NewReader(strings.NewReader(text))}
 		f.rows.Comma, f.rows.FieldsPerRecord, f.rows.LazyQuotes, f.rows.TrimLeadingSpace = separator, -1, true, separator != '\t'
 		for range maxTitleRows {
-			if f.header = parseHeader(f.next()); f.header != nil {
+			if f.header = parseHeader(f.next(), columns); f.header != nil {
 				err := f.readRows()
 				return f.Inventory, err
 			}
 		}
 	}
-	return Inventory{}, fmt.Errorf("%s: no header found; add a row with the titles name and address above the hosts", path)
+	return Inventory{}, fmt.Errorf("%s: no header found; add a row with the titles name and address above the hosts, or give its titles with --column", path)
 }
 
 // decode converts UTF-16 with a byte order mark and Windows-1252 to UTF-8, and all line ends to \n.
@@ -99,12 +102,8 @@ func (f *file) origin() string {
 }
 
 func (f *file) readRows() error {
-	ignored, err := f.header.ignored()
-	if err != nil {
-		return fmt.Errorf("%s%w", f.origin(), err)
-	}
-	if len(ignored) > 0 {
-		f.Notes = append(f.Notes, fmt.Sprintf("%scolumns not used: %.40q", f.origin(), ignored))
+	if err := f.noteColumns(); err != nil {
+		return err
 	}
 	var errs []error
 	for cells := f.next(); cells != nil; cells = f.next() {
@@ -126,10 +125,10 @@ func (f *file) readRow(cells []string) error {
 	switch {
 	case slices.ContainsFunc(cells, f.containsRow):
 		return errors.New("a cell contains the following rows; close its quotation mark")
-	case strings.Trim(strings.Join(cells, ""), "-=:+") == "" || strings.HasPrefix(cells[0], "#") || slices.Equal(cells, f.header.cells):
+	case strings.Trim(strings.Join(cells, ""), "-=:+") == "" || slices.Equal(cells, f.header.cells):
 		return nil
-	case isRemark(cells, fields):
-		f.Notes = append(f.Notes, fmt.Sprintf("%srow without a host skipped: %.40q", f.origin(), strings.Join(cells, " ")))
+	case strings.HasPrefix(cells[0], "#") && !strings.EqualFold(cells[0], "#N/A"), isRemark(cells, fields):
+		f.Notes = append(f.Notes, fmt.Sprintf("%scomment or row without a host skipped: %.40q", f.origin(), strings.Join(cells, " ")))
 		return nil
 	case len(cells) > len(f.header.cells):
 		return fmt.Errorf("more cells than the header has titles; add a title, or quote the cell that contains %q", f.rows.Comma)

@@ -16,9 +16,12 @@ func TestRead_AcceptsWhatSpreadsheetsSave(t *testing.T) {
 		"\ufeffsep=;\r\nWorkstations, 2nd floor;;\r\n;;\r\nHost Name;IP-Address;Port (SSH);\r\nWS-1 ; 192.0.2.1;2.222;\r\nTotal;;1\r\n",
 		"Name\tComputer\tHost\tNote\rJ\xfcrg\tws\x961\t192.0.2.1:2222\t\"two\rlines\"\rExported by IT\r",
 		"| name | ip | port | user |\n|---|---|---|---|\n| “ws-1” | 192.0.2.1\u200b | 2222.0 | n/a |",
+		"Room,Name,IP,Port\n#N/A,ws-1,192.0.2.1,2222",
+		"ID,Asset Name,Asset Tag,IP Address,SSH port\n7,WS-1,A0007,192.0.2.1/24,2222",
+		"#TYPE Microsoft.ActiveDirectory.Management.ADComputer\n\"DNSHostName\",\"Name\"\n\"192.0.2.1:2222\",\"WS-1\"",
 		"NAME   ADDRESS    PORT\n# ws-0 192.0.2.9\nws-1   192.0.2.1  2222",
 	} {
-		found, err := Read(strings.NewReader(text), "hosts.csv", map[string]string{Port: "22", User: "root"})
+		found, err := Read(strings.NewReader(text), "hosts.csv", map[string]string{Port: "22", User: "root"}, nil)
 		require.NoError(t, err, text)
 		require.Len(t, found.Hosts, 1, text)
 		h := found.Hosts[0]
@@ -37,6 +40,8 @@ func TestRead_NamesLineAndRemedy(t *testing.T) {
 		`:2: name "ws 1"`:            header + "ws 1,192.0.2.1",
 		`:2: name "ws-1; 192.0.2.1"`: header + "ws-1; 192.0.2.1",
 		"without leading zeros":      header + "ws-1,192.0.2.010",
+		`address "192.0.2.0/24"`:     header + "ws-1,192.0.2.0/24",
+		`timezone "Local"`:           "name,ip,tz\nws-1,192.0.2.1,Local",
 		"contradicts port":           header + "ws-1,192.0.2.1:22,23",
 		`port "22.000"`:              header + "ws-1,192.0.2.1,22.000",
 		"more cells":                 header + "ws-1,192.0.2.1,2,222,x",
@@ -44,7 +49,7 @@ func TestRead_NamesLineAndRemedy(t *testing.T) {
 		"more than 5000 hosts":       header + strings.Repeat("a,b\n", maxHosts+1),
 		"larger than 4 MiB":          strings.Repeat("x", maxBytes+1),
 	} {
-		_, err := Read(strings.NewReader(text), "hosts.csv", nil)
+		_, err := Read(strings.NewReader(text), "hosts.csv", nil, nil)
 		require.ErrorContains(t, err, want)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -44,14 +46,18 @@ func (m *Machine) Objects() []*unstructured.Unstructured {
 // Build returns the objects of hosts. until, unless zero, is the time up to which their schedules
 // are open in any case.
 func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) ([]*Machine, error) {
-	if err := m.copyable(); err != nil {
+	if err := m.copyable(len(hosts)); err != nil {
 		return nil, err
 	}
 	var machines []*Machine
 	var errs []error
 	names, endpoints := map[string]bool{}, map[string]string{}
+	keys := map[string]func() ([]byte, error){} // a pipe can be read only once
 	for _, host := range hosts {
-		machine, err := m.build(host, namespace, until)
+		if keys[host.KeyFile] == nil {
+			keys[host.KeyFile] = sync.OnceValues(func() ([]byte, error) { return inventory.ReadKey(host.KeyFile) })
+		}
+		machine, err := m.build(host, keys[host.KeyFile], namespace, until)
 		switch {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%s%w", host.Origin, err))
@@ -67,19 +73,8 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 	return machines, errors.Join(errs...)
 }
 
-func (m Model) copyable() error {
-	if m.Field("infrastructureSpec.kind") != "RemoteMachine" || m.Field("infrastructureSpec.spec.pool") != "" {
-		return fmt.Errorf("%s is no RemoteMachine with an address of its own; choose another model with --like", m.GetName())
-	}
-	bootstrap, _, _ := unstructured.NestedFieldNoCopy(m.Object, inSpec("bootstrapSpec.spec")...)
-	if own := m.Field(address); own != "" && regexp.MustCompile(`\b`+regexp.QuoteMeta(own)+`\b`).MatchString(fmt.Sprint(bootstrap)) {
-		return fmt.Errorf("%s has its address %s in spec.bootstrapSpec, too; give --like a manifest without it", m.GetName(), own)
-	}
-	return nil
-}
-
 // build copies no labels and annotations: GitOps tools delete unknown objects that have theirs.
-func (m Model) build(host inventory.Host, namespace string, until time.Time) (*Machine, error) {
+func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namespace string, until time.Time) (*Machine, error) {
 	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, origin: host.Origin}
 	machine.Object["spec"] = m.DeepCopy().Object["spec"]
 	machine.remove(openUntil, "infrastructureSpec.spec.providerID")
@@ -88,7 +83,7 @@ func (m Model) build(host inventory.Host, namespace string, until time.Time) (*M
 		machine.SetLabels(host.Labels)
 	}
 	if host.KeyFile != "" {
-		key, err := inventory.ReadKey(host.KeyFile)
+		key, err := readKey()
 		if err != nil {
 			return nil, err
 		}
@@ -107,10 +102,22 @@ func (m Model) build(host inventory.Host, namespace string, until time.Time) (*M
 	if !until.IsZero() {
 		fields[openUntil] = until.UTC().Format(time.RFC3339)
 	}
-	if _, job, _ := unstructured.NestedMap(m.Object, inSpec("infrastructureSpec.spec.provisionJob")...); !job && host.KeySecret+m.Field(keySecret) == "" {
-		return nil, fmt.Errorf("%s has no SSH key; give --ssh-key FILE or --ssh-secret NAME", host.Name)
+	return machine, errors.Join(m.checkLogin(host), machine.Set(fields))
+}
+
+// checkLogin returns why k0smotron cannot log in. With a provisionJob it needs no key, but writes
+// USER@ADDRESS into a shell script without quotes.
+func (m Model) checkLogin(host inventory.Host) error {
+	_, job, _ := unstructured.NestedMap(m.Object, inSpec("infrastructureSpec.spec.provisionJob")...)
+	switch login := strings.TrimPrefix(host.User+"@"+host.Address, "@"); {
+	case !job && host.KeySecret+m.Field(keySecret) == "":
+		return fmt.Errorf("%s has no SSH key; give --ssh-key FILE or --ssh-secret NAME", host.Name)
+	case strings.ContainsAny(login, ";&|<>(){}`\""):
+		return fmt.Errorf("%.80q contains shell syntax; give only a login and an address", login)
+	case job && !regexp.MustCompile(`^[\pL\w.:][\pL\w.:@%+=,^/-]*$`).MatchString(login):
+		return fmt.Errorf("%.80q would be part of the provisionJob's shell script; use letters, digits, '.', '_' and '-'", login)
 	}
-	return machine, machine.Set(fields)
+	return nil
 }
 
 func newObject(apiVersion, kind, namespace, name string) *unstructured.Unstructured {

@@ -10,6 +10,8 @@ import (
 	"io"
 	"strings"
 
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -20,7 +22,10 @@ import (
 	"5spot.finos.org/node-reclaim/deploy"
 )
 
-const kind = "ScheduledMachine"
+const (
+	kind             = "ScheduledMachine"
+	maxManifestBytes = 16 << 20
+)
 
 // Model is the ScheduledMachine whose spec new machines get.
 type Model struct{ *unstructured.Unstructured }
@@ -31,7 +36,7 @@ func Sample() (Model, error) {
 	if err != nil {
 		return Model{}, err
 	}
-	model, err := Parse(manifest)
+	model, err := Parse(bytes.NewReader(manifest))
 	if err == nil {
 		model.remove("clusterName", "bootstrapSpec.spec.version", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone")
 		model.SetNamespace("")
@@ -39,28 +44,46 @@ func Sample() (Model, error) {
 	return model, err
 }
 
-// Parse returns the first ScheduledMachine of a manifest.
-func Parse(manifest []byte) (Model, error) {
-	for documents := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(manifest), len(manifest)+1); ; {
+// Parse returns the first ScheduledMachine of a manifest, which may be a List, and UTF-16 as PowerShell
+// writes it.
+func Parse(manifest io.Reader) (Model, error) {
+	limited := &io.LimitedReader{R: manifest, N: maxManifestBytes + 1}
+	for documents := yaml.NewYAMLOrJSONDecoder(transform.NewReader(limited, unicode.BOMOverride(transform.Nop)), 4096); ; {
 		object := &unstructured.Unstructured{}
 		switch err := documents.Decode(object); {
+		case limited.N == 0:
+			return Model{}, fmt.Errorf("it is larger than %d MiB; give a manifest with one ScheduledMachine", maxManifestBytes>>20)
 		case errors.Is(err, io.EOF):
 			return Model{}, errors.New("it contains no ScheduledMachine")
 		case err != nil:
 			return Model{}, fmt.Errorf("it is no manifest: %.100s", err.Error())
-		case object.GetKind() == kind:
-			return Model{object}, nil
+		}
+		items, _ := object.Object["items"].([]any)
+		for _, item := range append(items, object.Object) {
+			if fields, _ := item.(map[string]any); fields["kind"] == kind {
+				return Model{&unstructured.Unstructured{Object: fields}}.enabled(), nil
+			}
 		}
 	}
 }
 
-// Get returns an existing machine as a model, without the switches that a reclaim or its owner set.
+// Get returns an existing machine as a model.
 func Get(ctx context.Context, c client.Reader, key client.ObjectKey) (Model, error) {
 	model := Model{&unstructured.Unstructured{}}
 	model.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind))
 	err := c.Get(ctx, key, model.Unstructured)
-	model.remove("killSwitch", "enabled", "schedule.enabled")
-	return model, err
+	return model.enabled(), err
+}
+
+// stored reports whether the model is an existing machine, or its export.
+func (m Model) stored() bool { return m.GetResourceVersion() != "" }
+
+// enabled removes the switches that a reclaim or the owner has set on an existing machine.
+func (m Model) enabled() Model {
+	if m.stored() {
+		m.remove("killSwitch", "enabled", "schedule.enabled")
+	}
+	return m
 }
 
 func inSpec(path string) []string { return strings.Split("spec."+path, ".") }

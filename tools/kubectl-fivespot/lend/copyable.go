@@ -1,0 +1,55 @@
+package lend
+
+import (
+	"fmt"
+	"regexp"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+)
+
+// copyable returns why a number of hosts cannot have the spec of the model.
+func (m Model) copyable(hosts int) error {
+	if m.Field("infrastructureSpec.kind") != "RemoteMachine" || m.Field("infrastructureSpec.spec.pool") != "" {
+		return fmt.Errorf("%s is no RemoteMachine with an address of its own; choose another model with --like", m.GetName())
+	}
+	if own := m.Field(address); own != "" && regexp.MustCompile(`\b`+regexp.QuoteMeta(own)+`\b`).MatchString(m.bootstrap()) {
+		return fmt.Errorf("%s has its address %s in spec.bootstrapSpec, too; give --like a manifest without it", m.GetName(), own)
+	}
+	if flag := m.flagOfOneHost(); flag != "" && (hosts > 1 || m.stored()) {
+		return fmt.Errorf("%s has %s in spec.bootstrapSpec, which fits only one host; give --like a manifest without it", m.GetName(), flag)
+	}
+	return nil
+}
+
+// Warnings returns what is probably a mistake in the model.
+func (m Model) Warnings() (warnings []string) {
+	if flag := m.flagOfOneHost(); flag != "" && !m.stored() { // the manifest may be written for the new host
+		warnings = append(warnings, "Warning: "+flag+" in spec.bootstrapSpec is copied unchanged.")
+	}
+	entries, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("killIfCommands")...)
+	for _, entry := range entries {
+		if doubt := reclaim.Doubt(entry); doubt != "" {
+			warnings = append(warnings, "Warning: the program "+doubt)
+		}
+	}
+	return warnings
+}
+
+// flagOfOneHost returns a flag of the kubelet that identifies a host, or "". It skips values that the
+// host's shell computes, and the addresses that only choose IPv4 or IPv6.
+func (m Model) flagOfOneHost() string {
+	flags := regexp.MustCompile(`(--(?:node-ip|hostname-override|provider-id)[= ]["']?([\w.:,/-]+))(?:[\s"'\]\\]|$)`)
+	for _, found := range flags.FindAllStringSubmatch(m.bootstrap(), -1) {
+		if found[2] != "0.0.0.0" && found[2] != "::" {
+			return found[1]
+		}
+	}
+	return ""
+}
+
+func (m Model) bootstrap() string {
+	spec, _, _ := unstructured.NestedFieldNoCopy(m.Object, inSpec("bootstrapSpec.spec")...)
+	return fmt.Sprint(spec)
+}

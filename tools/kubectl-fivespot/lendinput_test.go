@@ -1,0 +1,190 @@
+package main
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding/unicode"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/yaml"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+const twoHosts = "name,address\nws-2,ws-2.test\nws-3,ws-3.test\n"
+
+// dryRun runs lend without a cluster. It returns the manifest, and the notes followed by the error.
+func dryRun(t *testing.T, inventory string, args ...string) (manifest, notes string) {
+	t.Helper()
+	var out, stderr bytes.Buffer
+	command := (&plugin{out: &out, now: time.Now}).command()
+	command.SetErr(&stderr)
+	if inventory != "" {
+		command.SetIn(strings.NewReader(inventory))
+		args = append(args, "--from=-")
+	}
+	command.SetArgs(append([]string{"lend", "--kubeconfig=/dev/null", "--dry-run", "-o=yaml", "--cluster-name=c", "--k0s-version=1.34.1"}, args...))
+	if err := command.ExecuteContext(t.Context()); err != nil {
+		stderr.WriteString(err.Error())
+	}
+	return out.String(), stderr.String()
+}
+
+// like returns the flag --like for the sample, after replacing pairs of texts.
+func like(t *testing.T, replacements ...string) string {
+	t.Helper()
+	sample, err := os.ReadFile("../../deploy/samples/scheduledmachine.yaml")
+	require.NoError(t, err)
+	return "--like=" + file(t, strings.NewReplacer(replacements...).Replace(string(sample)))
+}
+
+func TestLend_ReportsColumnsAndChanges(t *testing.T) {
+	const assets = "Computer,User,Port,IP address,Asset\nWS-2,mmuster,17,ws-2.test,a-2\n"
+	for _, tt := range []struct{ inventory, flags, manifest, notes string }{
+		{assets, "", "user: mmuster", `used: address="IP address" name="Computer" port="Port" ssh-user="User"\n.*"Port" is taken for the SSH port`},
+		{assets, "--ssh-user=lender", "user: mmuster", `"User" is taken for the SSH login.*give --column ssh-user=\n`},
+		{assets, "--ssh-user=lender --column=ssh-user=,port=", `(?s)port: 22\n.*user: lender`, `^.*\n.*not used: \["User" "Port" "Asset"\]\n$`},
+		{assets, "--column=name=asset", "name: a-2", `name="Asset"`},
+		{assets, "--column=port=SSH", "^$", "no header found"},
+		{assets, "--column=login=User", "^$", "one of the fields name, address, "},
+		{"FQDN\nws-2.test", "--column=name=FQDN,address=FQDN", "name: ws-2.test", `address="FQDN" name="FQDN"`},
+		{"Room,name,ip\n#REF!,ws-3,ws-3.test\n1,ws-2,ws-2.test", "", "name: ws-2", `stdin:2: comment or row without a host skipped: "#REF! ws-3`},
+		{"name,ip,ssh-user\nws-2,ws-2.test,SvcLend", "", "user: SvcLend", `^.*\n$`},
+		{"name,ip,ssh-user\nws-2,ws-2.test,Admin\nws-3,Admin@ws-3.test", "", "user: admin", `^.*\n.*login "Admin" is used in lower case.*\n$`},
+		{"name,ip,ssh-user\nws-2,ws-2.test,Admin", "--ssh-user=Admin", "user: Admin", `^.*\n$`},
+		{`name,ip,ssh-user` + "\n" + `ws-2,ws-2.test,corp\o'neil$`, "", `user: corp\\o'neil\$`, `^.*\n$`},
+		{"name,ip,ssh-user\nws-2,ws-2.test,ops;$(id)", "", "^$", `stdin:2: "ops;.*" contains shell syntax`},
+		{"", "ws-2 --address=fe80::1%$(id)", "^$", "contains shell syntax"},
+		{"", "ws-2 --address=Lender@ws-2.test", "user: Lender", "^$"},
+		{"", "ws-2 --address=ws-2.test --programs=studio*", `- studio\*`, `Warning: the program "studio\*": .*not as a pattern`},
+	} {
+		manifest, notes := dryRun(t, tt.inventory, strings.Fields(tt.flags+" --ssh-secret=k --timezone=UTC")...)
+		require.Regexp(t, tt.manifest, manifest, "%+v", tt)
+		require.Regexp(t, tt.notes, notes, "%+v", tt)
+	}
+}
+
+func TestLend_CopiesNoValueOfOneHost(t *testing.T) {
+	with := func(flag string) string {
+		return like(t, "version: v1.37.2+k0s.0", `args: ['--kubelet-extra-args="`+flag+`"']`)
+	}
+	for flag, copied := range map[string]bool{
+		"--node-ip=192.0.2.7": false, "--node-ip 2001:db8::7": false, "--hostname-override=ws-1": false, "--provider-id=rack://7": false,
+		"--node-ip=0.0.0.0": true, "--node-ip=$(hostname -i)": true, "--provider-id=rack://$(hostname)": true,
+	} {
+		manifest, notes := dryRun(t, twoHosts, with(flag))
+		require.Equal(t, copied, manifest != "", notes)
+		require.Equal(t, !copied, strings.Contains(notes, flag+" in spec.bootstrapSpec, which fits only one host"), notes)
+	}
+	manifest, notes := dryRun(t, "", "ws-2", "--address=ws-2.test", with("--node-ip=192.0.2.7"))
+	require.Contains(t, manifest, "192.0.2.7")
+	require.Contains(t, notes, "Warning: --node-ip=192.0.2.7 in spec.bootstrapSpec is copied")
+}
+
+func TestLend_KeepsShellSyntaxOutOfAProvisionJob(t *testing.T) {
+	job := like(t, "port: 22", "provisionJob: {}")
+	for address, accepted := range map[string]bool{
+		"svc.lend@corp@ws-2.test": true, "::1": true, "$user@ws-2.test": false, "o'neil@ws-2.test": false, "-Fx@ws-2.test": false, "fe80::1%*": false,
+	} {
+		manifest, notes := dryRun(t, "name,address\nws-2,"+address, job)
+		require.Equal(t, accepted, manifest != "", notes)
+		require.Equal(t, !accepted, strings.Contains(notes, "stdin:2: "), notes)
+	}
+}
+
+func TestLend_UsesLocalZoneOrWarns(t *testing.T) {
+	link := filepath.Join(t.TempDir(), "localtime")
+	require.NoError(t, os.Symlink("../usr/share/zoneinfo/posix/Asia/Tokyo", link))
+	for zone, known := range map[string]bool{
+		"Asia/Tokyo": true, ":Asia/Tokyo": true, "/usr/share/zoneinfo/Asia/Tokyo": true, ":" + link: true,
+		"JST-9": false, "Local": false, file(t, "a copy"): false,
+	} {
+		t.Setenv("TZ", zone)
+		manifest, notes := dryRun(t, twoHosts, "--ssh-secret=k")
+		require.Equal(t, !known, strings.Contains(notes, "give --timezone"), zone)
+		if known {
+			require.Contains(t, manifest, "timezone: Asia/Tokyo", zone)
+		}
+	}
+}
+
+func TestLend_ReadsWhatKubectlExports(t *testing.T) {
+	const export = "apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Secret}\n- {apiVersion: 5spot.finos.org/v1beta1, kind: ScheduledMachine, " +
+		"metadata: {name: ws-1, resourceVersion: '7'}, spec: {killSwitch: true, priority: 7, infrastructureSpec: {kind: RemoteMachine}}}\n"
+	powerShell, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(export)
+	require.NoError(t, err)
+	for _, text := range []string{export, powerShell, "# the fleet\n---\n" + export} {
+		manifest, notes := dryRun(t, twoHosts, "--ssh-secret=k", "--like="+file(t, text))
+		require.Contains(t, manifest, "priority: 7", notes)
+		require.NotContains(t, manifest, "killSwitch")
+	}
+	_, notes := dryRun(t, twoHosts, "--like=/dev/zero")
+	require.Contains(t, notes, "--like /dev/zero: it is larger than 16 MiB")
+}
+
+func TestLend_ReadsAKeyOnce(t *testing.T) {
+	key, err := os.ReadFile(keyFile(t))
+	require.NoError(t, err)
+	pipe, writer, err := os.Pipe()
+	require.NoError(t, err)
+	defer pipe.Close()
+	fmt.Fprint(writer, string(key))
+	require.NoError(t, writer.Close())
+	manifest, notes := dryRun(t, twoHosts, fmt.Sprint("--ssh-key=/dev/fd/", pipe.Fd()))
+	require.Equal(t, 2, strings.Count(manifest, base64.StdEncoding.EncodeToString(key)), notes)
+}
+
+func TestLend_PrintsTextUnchanged(t *testing.T) {
+	model := like(t, "[idea, steam]", `["game\u00a0", "a\u200b\x7f\x9b\eb"]`)
+	for _, format := range []string{"-o=json", "-o=yaml"} {
+		manifest, notes := dryRun(t, twoHosts, model, format)
+		var list v1alpha1.ScheduledMachineList
+		require.NoError(t, yaml.Unmarshal([]byte(manifest), &list), notes)
+		require.Equal(t, []string{"game\u00a0", "a\u200b\x7f\u009b\x1bb"}, list.Items[0].Spec.KillIfCommands)
+	}
+	for format, want := range map[string]string{"json": `"\udb40\udc01"`, "yaml": `"\U000E0001"` + "\n"} {
+		text, err := (&plugin{output: format}).encode("\"\U000e0001\"")
+		require.NoError(t, err)
+		require.Equal(t, want, string(text))
+	}
+}
+
+func TestRestConfig_SendsOIDCTokenAndPrintsWarnings(t *testing.T) {
+	token := "e30." + base64.RawURLEncoding.EncodeToString([]byte(`{"exp":4102444800}`)) + ".x"
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Warning", `299 - "one minute a day"`)
+		fmt.Fprint(w, r.Header.Get("Authorization"))
+	}))
+	defer server.Close()
+	stderr, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
+	require.NoError(t, err)
+	defer func(original *os.File) { os.Stderr = original }(os.Stderr)
+	os.Stderr = stderr
+
+	kubeconfig, err := clientcmd.NewClientConfigFromBytes(fmt.Appendf(nil, `--- {current-context: a, contexts: [{name: a, context: {cluster: a, user: a}}],
+  clusters: [{name: a, cluster: {server: %q, insecure-skip-tls-verify: true}}],
+  users: [{name: a, user: {auth-provider: {name: oidc, config: {client-id: a, idp-issuer-url: %[1]q, id-token: %s}}}}]}`, server.URL, token))
+	require.NoError(t, err)
+	config, err := restConfig(kubeconfig)
+	require.NoError(t, err)
+	api, err := kubernetes.NewForConfig(config)
+	require.NoError(t, err)
+	for range 2 {
+		answer, err := api.RESTClient().Get().Do(t.Context()).Raw()
+		require.NoError(t, err)
+		require.Equal(t, "Bearer "+token, string(answer))
+	}
+	printed, err := os.ReadFile(stderr.Name())
+	require.NoError(t, err)
+	require.Equal(t, "Warning: one minute a day\n", string(printed))
+}

@@ -1,0 +1,61 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
+)
+
+func printNotes(cmd *cobra.Command, notes ...[]string) {
+	for _, note := range slices.Concat(notes...) {
+		cmd.PrintErrln(printable(note))
+	}
+}
+
+// columnNotes returns the columns that were used. Port and User get a warning, because in the lists
+// of other programs they are the port of a switch and the person at the desk.
+func (o *lendOptions) columnNotes(titles map[string]string) (notes []string) {
+	var used []string
+	for _, field := range slices.Sorted(maps.Keys(titles)) {
+		title := titles[field]
+		used = append(used, fmt.Sprintf("%s=%.40q", field, title))
+		meaning := map[string]string{inventory.Port: "the SSH port", inventory.User: "the SSH login, with sudo"}[field]
+		if meaning != "" && o.columns[field] == "" && title != field && !strings.Contains(strings.ToLower(title), "ssh") {
+			notes = append(notes, fmt.Sprintf("Warning: the column %.40q is taken for %s, and --%s only fills its empty cells; to ignore it, give --column %[3]s=",
+				title, meaning, field))
+		}
+	}
+	if len(used) == 0 {
+		return nil
+	}
+	return slices.Insert(notes, 0, "Columns used: "+strings.Join(used, " "))
+}
+
+// lowerLogins undoes the capitals that spreadsheets add, as in Admin and ADMIN. It keeps SvcLend, and
+// what was typed on the command line.
+func (o *lendOptions) lowerLogins(hosts []inventory.Host) (notes []string) {
+	camelCase, typed := regexp.MustCompile(`\p{Ll}\p{Lu}`), inventory.Clean(*o.host[inventory.User])
+	for i, host := range hosts {
+		if lower := strings.ToLower(host.User); o.from != "" && host.User != lower && host.User != typed && !camelCase.MatchString(host.User) {
+			hosts[i].User = lower
+			notes = append(notes, fmt.Sprintf("The login %.40q is used in lower case; to keep its capitals, give it as --%s.", host.User, inventory.User))
+		}
+	}
+	slices.Sort(notes)
+	return slices.Compact(notes)
+}
+
+// zoneNotes warns if a host gets a time zone that may not be the user's.
+func (o *lendOptions) zoneNotes(hosts []inventory.Host) []string {
+	zone, known := localZone()
+	if known || o.like != "" || !slices.ContainsFunc(hosts, func(h inventory.Host) bool { return h.Timezone == "" }) {
+		return nil
+	}
+	return []string{"Warning: the name of your time zone is unknown, so the schedule uses " + zone + "; give --timezone, for example Europe/Zurich."}
+}
