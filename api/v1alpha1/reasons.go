@@ -66,6 +66,18 @@ const (
 	ReasonStatusActiveMissing = "StatusActiveMissing"
 )
 
+// Reasons of the condition TemplatesValid, beside ReasonInvalidSpec and ReasonRefused.
+const (
+	// ReasonAccepted: a dry run has succeeded.
+	ReasonAccepted = "Accepted"
+	// ReasonUnknownFields: a template of ToleratedTemplatesAnnotation has fields that the provider drops.
+	ReasonUnknownFields = "UnknownFields"
+)
+
+// ToleratedTemplatesAnnotation on a ScheduledMachine has the hashes of templates that may have unknown
+// fields, because they are unchanged since a controller up to 1.2.0 accepted them.
+const ToleratedTemplatesAnnotation = "5spot.finos.org/tolerated-templates"
+
 // ReasonKataNotSupported is the reason of the condition NotActedUpon while spec.kata is set.
 const ReasonKataNotSupported = "KataNotSupported"
 

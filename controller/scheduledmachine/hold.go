@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -187,8 +186,8 @@ func (s *scope) clock(t time.Time) string {
 func (s *scope) releaseCommand() string {
 	if s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule {
 		patch, _ := json.Marshal(s.sm.Spec.EnabledPatch(true)) // maps of booleans always encode
-		return fmt.Sprintf(`To return it: kubectl -n %s patch sm %s --type=merge -p '{"spec":%s}'`, s.sm.Namespace, s.sm.Name, patch)
+		return fmt.Sprintf(`To return it: kubectl -n %s patch sm %s --type=merge -p '{"spec":%s}' --field-manager=5spot`, s.sm.Namespace, s.sm.Name, patch)
 	}
-	return strings.Join([]string{"To return it: kubectl -n", s.sm.Namespace, "annotate --overwrite sm", s.sm.Name,
-		v1alpha1.ReleaseAnnotation + "=" + s.sm.Status.Reclaim.ID}, " ")
+	return fmt.Sprintf("To return it: kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot",
+		s.sm.Namespace, s.sm.Name, v1alpha1.ReleaseAnnotation, s.sm.Status.Reclaim.ID)
 }

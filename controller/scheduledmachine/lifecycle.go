@@ -61,6 +61,7 @@ func (r *Reconciler) observation() []step {
 		r.readCluster,
 		r.readMachine,
 		r.migrate,          // needs the Machine
+		r.checkTemplates,   // needs the schedule and the Machine
 		r.readNode,         // needs the Machine
 		planTaints,         // needs the Node
 		advanceReplacement, // needs all of the above
@@ -69,7 +70,7 @@ func (r *Reconciler) observation() []step {
 
 // upkeep returns the steps that follow in every state. They are independent, and none of them waits.
 func (r *Reconciler) upkeep() []step {
-	return []step{r.leaveJoinQueue, r.markNode, r.checkHostClean, r.checkTemplates}
+	return []step{r.leaveJoinQueue, r.markNode, r.checkHostClean}
 }
 
 // step is one idempotent part of a reconcile. It never sleeps: it returns what it waits for.

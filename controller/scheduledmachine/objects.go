@@ -51,7 +51,7 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 // ensure creates an object unless it exists and belongs to the ScheduledMachine. obstacle is the
 // message about what it has to wait for, or "" if the object exists now.
 func (r *Reconciler) ensure(ctx context.Context, s *scope, object *unstructured.Unstructured) (obstacle string, err error) {
-	err = r.Client.Create(ctx, object.DeepCopy(), client.FieldValidation(metav1.FieldValidationStrict))
+	err = r.Client.Create(ctx, object.DeepCopy(), validationOf(s.sm, object))
 	if err == nil {
 		return "", nil
 	}

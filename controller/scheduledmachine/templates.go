@@ -3,9 +3,11 @@ package scheduledmachine
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -14,25 +16,78 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
-// checkTemplates reports an unknown or invalid field when the spec changes while the schedule is closed.
-// Otherwise a typing error would only show at night. Other errors are left to the creation.
+// checkTemplates sets the condition TemplatesValid once for each generation, with a dry run. Otherwise a
+// typing error would only show at night. It is a Fault while the machine waits for its schedule: a
+// Machine that exists has to keep following that, and the creation reports its own errors.
 func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) (wait, error) {
-	checked := s.sm.Status.ObservedGeneration == s.sm.Generation && s.condition(v1alpha1.ConditionStalled).reason == ""
-	if checked || s.machine != nil || s.sm.Status.InSchedule || !s.sm.Spec.IsEnabled() || s.sm.Spec.KillSwitch || s.deleted() {
+	last := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTemplatesValid)
+	if s.deleted() || last != nil && last.ObservedGeneration == s.sm.Generation && mayJoin(last.Reason) {
 		return wait{}, nil
 	}
-	for _, build := range []func(*v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error){capi.Bootstrap, capi.Infrastructure} {
-		object, err := build(s.sm)
-		if err != nil {
-			continue
-		}
-		if err := r.Client.Create(ctx, object.DeepCopy(), client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict)); err != nil {
-			if fault := refusalOf(s.sm, object, err); fault.Reason == v1alpha1.ReasonInvalidSpec || apierrors.IsInvalid(err) {
-				return wait{}, fault
-			}
+	result, tolerated := r.tryTemplates(ctx, s.sm, last == nil && s.predatesTemplateCheck())
+	if result.reason == "" {
+		return wait{}, nil // the next reconcile tries again
+	}
+	if tolerated != "" && tolerated != s.sm.Annotations[v1alpha1.ToleratedTemplatesAnnotation] {
+		annotations := map[string]any{v1alpha1.ToleratedTemplatesAnnotation: tolerated}
+		if err := r.annotate(ctx, s, "recording the tolerated templates", annotations, nil); retry(err) {
+			return wait{}, err // not a Fault, which would keep the Machine after its schedule has closed
 		}
 	}
+	s.set(v1alpha1.ConditionTemplatesValid, result)
+	if !mayJoin(result.reason) && s.machine == nil && !s.sm.Status.InSchedule && s.sm.Spec.IsEnabled() && !s.sm.Spec.KillSwitch {
+		return wait{}, &Fault{Reason: result.reason, Message: result.message}
+	}
 	return wait{}, nil
+}
+
+// mayJoin reports whether a Machine can be created with that reason of TemplatesValid.
+func mayJoin(reason string) bool {
+	return reason == v1alpha1.ReasonAccepted || reason == v1alpha1.ReasonUnknownFields
+}
+
+// predatesTemplateCheck reports whether a controller up to 1.2.0 has accepted this spec.
+func (s *scope) predatesTemplateCheck() bool {
+	return s.before.Status.ObservedGeneration == s.before.Generation &&
+		(s.sm.Status.LastScheduledTime != nil || s.condition(v1alpha1.ConditionStalled).reason == "")
+}
+
+// tryTemplates returns the condition TemplatesValid, or the zero verdict if the API server has not
+// validated a template. tolerated is the value for ToleratedTemplatesAnnotation.
+func (r *Reconciler) tryTemplates(ctx context.Context, sm *v1alpha1.ScheduledMachine, tolerate bool) (result verdict, tolerated string) {
+	result = yes(v1alpha1.ReasonAccepted, "")
+	for _, build := range []func(*v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error){capi.Bootstrap, capi.Infrastructure} {
+		object, err := build(sm)
+		if err != nil {
+			return verdict{}, ""
+		}
+		err = r.Client.Create(ctx, object.DeepCopy(), client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
+		if client.IgnoreAlreadyExists(err) == nil {
+			continue
+		}
+		switch fault := refusalOf(sm, object, err); {
+		case fault.Reason == v1alpha1.ReasonInvalidSpec && (tolerate || isTolerated(sm, object)):
+			result = no(v1alpha1.ReasonUnknownFields, "The machine joins without these fields until the template is edited. "+fault.Message)
+			tolerated = strings.TrimSpace(tolerated + " " + object.GetAnnotations()[v1alpha1.TemplateHashAnnotation])
+		case fault.Reason == v1alpha1.ReasonInvalidSpec, apierrors.IsInvalid(err):
+			return no(fault.Reason, fault.Message), tolerated
+		default:
+			return verdict{}, ""
+		}
+	}
+	return result, tolerated
+}
+
+func isTolerated(sm *v1alpha1.ScheduledMachine, object *unstructured.Unstructured) bool {
+	return slices.Contains(strings.Fields(sm.Annotations[v1alpha1.ToleratedTemplatesAnnotation]), object.GetAnnotations()[v1alpha1.TemplateHashAnnotation])
+}
+
+// validationOf returns how the API server treats unknown fields of an object.
+func validationOf(sm *v1alpha1.ScheduledMachine, object *unstructured.Unstructured) client.FieldValidation {
+	if isTolerated(sm, object) {
+		return metav1.FieldValidationIgnore
+	}
+	return metav1.FieldValidationStrict
 }
 
 // refusalOf returns the Fault for an object that the API server did not create. An unknown field is

@@ -22,7 +22,17 @@ func testThisVersion(t *testing.T) {
 	sm := createObject(t, scheduledMachine(t, "v1beta1", "priced", "later: in-spec, schedule: {apiVersion: "+providers+", kind: Price, name: power}"))
 	require.NoError(t, shared.Admin.Status().Patch(t.Context(), sm, mergePatch("status: {later: in-status}")))
 	neighbour := createObject(t, scheduledMachine(t, "v1alpha1", "neighbour", inline))
+	stored := createObject(t, scheduledMachine(t, "v1alpha1", "stored", "schedule: {enabled: false, "+always+"}"))
+	patch(t, stored, "spec: {bootstrapSpec: {spec: {strict: {release: v1}}}}")
+	require.NoError(t, shared.Admin.Status().Patch(t.Context(), stored, mergePatch("status: {observedGeneration: 2}"))) // as 1.1.0 has left it
 	startController(t, kubeconfigOf(t, shared.Management, testenv.ControllerUser))
+
+	t.Log("an unknown field in a stored template is a warning, until that template is edited")
+	await(t, stored, "reason:UnknownFields", "unknown field spec.strict.release")
+	patch(t, stored, "spec: {schedule: {enabled: true}, infrastructureSpec: {spec: {port: 22}}}")
+	await(t, stored, "phase:Active", "reason:UnknownFields")
+	patch(t, stored, "spec: {bootstrapSpec: {spec: {version: v1.34.2+k0s.0}}}")
+	await(t, stored, "phase:Active", "reason:InvalidSpec")
 
 	t.Log("a provider of a kind that is installed later")
 	await(t, sm, "reason:ProviderCRDNotInstalled", "phase:Inactive", "inSchedule:false")

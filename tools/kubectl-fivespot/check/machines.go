@@ -49,6 +49,13 @@ func (c *Checker) templates(sm *machine) (found []Finding) {
 			found = append(found, failure(template.Kind+" "+template.APIVersion+" is not served", "kubectl api-resources --api-group="+kind.Group)...)
 		}
 	}
+	switch valid := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionTemplatesValid); {
+	case valid == nil || valid.Status == metav1.ConditionTrue:
+	case valid.Reason == v1alpha1.ReasonUnknownFields:
+		found = append(found, warning("the provider drops unknown fields", explained(valid.Type))...)
+	default:
+		found = append(found, failure("the next Machine cannot be created", explained(valid.Type))...)
+	}
 	if found == nil {
 		return ok("kinds are served")
 	}
