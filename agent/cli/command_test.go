@@ -31,7 +31,7 @@ func newHost(t *testing.T) *host {
 	h := &host{t: t, proc: proctest.NewTree(t)}
 	h.env = Env{
 		Version: "v1.2.3", Out: &h.out, Err: &h.err, Clock: clock.RealClock{}, Getenv: func(string) string { return "" },
-		Proc: h.proc.Root, MachineID: filepath.Join(t.TempDir(), "machine-id"), Installed: "/nowhere",
+		Proc: h.proc.Root, MachineID: filepath.Join(t.TempDir(), "machine-id"), Installed: "/nowhere", Root: t.TempDir(),
 	}
 	return h
 }

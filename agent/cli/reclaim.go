@@ -8,17 +8,21 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"5spot.finos.org/node-reclaim/agent/guard"
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/agent/reclaimer"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
+
+const keepHint = "This machine can join again later. To prevent that: sudo touch " + reclaim.KeepPath + "\n"
 
 func reclaimCommand(env Env, o *options) *cobra.Command {
 	return &cobra.Command{
 		Use:   "reclaim [REASON]...",
 		Short: "Request that this machine leaves the cluster now",
 		Long: `Annotates this machine's Node as if a program had matched, with the reason "manual: REASON" (default: "requested on the host").
-An existing request is not overwritten. If the API server does not answer, the command retries until it does; Ctrl-C ends it.`,
+An existing request is not overwritten. If the controller has not acted after five seconds, the host's guard ends the pods and cleans the host.
+Without a guard, the command retries until the API server answers; Ctrl-C ends it.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			reason := strings.Join(args, " ")
 			if reason == "" {
@@ -26,6 +30,10 @@ An existing request is not overwritten. If the API server does not answer, the c
 			}
 			request := reclaim.Request{Reason: reclaimer.Manual(reason), At: env.Clock.Now()}
 			n, err := storeRequest(cmd.Context(), env, o, request)
+			if errors.Is(err, reclaimer.ErrLeftToGuard) {
+				_, err = fmt.Fprint(env.Out, "This host removes the cluster itself; see journalctl -t 5spot-guard\n"+keepHint)
+				return err
+			}
 			if errors.Is(err, context.Canceled) {
 				return errors.New("canceled before the API server confirmed the request")
 			}
@@ -43,7 +51,7 @@ func storeRequest(ctx context.Context, env Env, o *options, request reclaim.Requ
 	linked, done := context.WithCancel(ctx)
 	defer done()
 	go link.Run(linked)
-	return reclaimer.ByHand(ctx, link, request, func(line string) { fmt.Fprintln(env.Err, line) })
+	return reclaimer.ByHand(ctx, link, guard.Guard{Root: env.Root}, request, func(line string) { fmt.Fprintln(env.Err, line) })
 }
 
 // printRequest prints the request that the Node carries now, which may be an earlier one.
@@ -53,6 +61,6 @@ func printRequest(env Env, n node.Node, request reclaim.Request) error {
 	if !there.At.Equal(request.At) {
 		what = "removal was already requested"
 	}
-	_, err := fmt.Fprintf(env.Out, "Node %s: %s (%s)\nThis machine can join again later. To prevent that: sudo touch %s\n", n.Name, what, there.Reason, reclaim.KeepPath)
+	_, err := fmt.Fprintf(env.Out, "Node %s: %s (%s)\n%s", n.Name, what, there.Reason, keepHint)
 	return err
 }

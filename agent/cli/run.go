@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/agent/config"
+	"5spot.finos.org/node-reclaim/agent/guard"
 	"5spot.finos.org/node-reclaim/agent/latest"
 	"5spot.finos.org/node-reclaim/agent/reclaimer"
 	"5spot.finos.org/node-reclaim/agent/sdnotify"
@@ -59,7 +60,7 @@ func run(ctx context.Context, env Env, o *options, poll bool, log *slog.Logger) 
 	})
 	agent := reclaimer.New(reclaimer.Options{
 		Observer: observer, Record: recordFile(env, log), Beats: beats.C(), Config: file, Node: link, Notifier: sdnotify.New(env.Clock, log),
-		Clock: env.Clock, Log: log, Version: env.Version, Installed: func() bool { return exists(env.Installed) },
+		Guard: guard.Guard{Root: env.Root}, Clock: env.Clock, Log: log, Version: env.Version, Installed: func() bool { return exists(env.Installed) },
 	})
 	var parts sync.WaitGroup
 	for _, part := range []func(context.Context){file.Run, reloadOnHangup(file)} {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/metadata"
 
 	"5spot.finos.org/node-reclaim/agent/apiclient"
+	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
 // fieldManager names the agent in managedFields.
@@ -84,6 +85,18 @@ func (c *Client) MachineID(ctx context.Context) (string, error) {
 	}
 	err := c.api.Get(ctx, "/api/v1/nodes/"+c.name, &whole)
 	return whole.Status.NodeInfo.MachineID, classify("reading the machine id of Node "+c.name, err)
+}
+
+// Unmounts reports whether the Node has a request, is cordoned and still uses volumes. It is false
+// if the Node cannot be read.
+func (c *Client) Unmounts(ctx context.Context) bool {
+	var whole struct {
+		Metadata struct{ Annotations map[string]string }
+		Spec     struct{ Unschedulable bool }
+		Status   struct{ VolumesInUse []string }
+	}
+	return c.api.Get(ctx, "/api/v1/nodes/"+c.name, &whole) == nil &&
+		whole.Metadata.Annotations[reclaim.AnnotationRequested] == "true" && whole.Spec.Unschedulable && len(whole.Status.VolumesInUse) > 0
 }
 
 // list reads the Node through a list, whose resourceVersion a watch can start from. It returns nil

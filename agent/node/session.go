@@ -25,6 +25,12 @@ func (l *Link) Annotate(ctx context.Context, read Node, annotations map[string]s
 	return client.Annotate(ctx, read, annotations)
 }
 
+// Unmounts is Client.Unmounts with the credential in use.
+func (l *Link) Unmounts(ctx context.Context) bool {
+	client, err := l.current()
+	return err == nil && client.Unmounts(ctx)
+}
+
 // current returns the client in use, or ErrNoCredential if the last round found no credential.
 func (l *Link) current() (*Client, error) {
 	l.mu.Lock()

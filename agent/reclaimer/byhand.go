@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
+	"time"
 
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -12,9 +14,35 @@ import (
 // Manual returns the reason of a request that was made with the command reclaim.
 func Manual(text string) string { return "manual: " + text }
 
+// ErrLeftToGuard means that a request was not stored, and the guard removes the cluster instead.
+var ErrLeftToGuard = errors.New("left to the guard")
+
+// lateStoreTimeout is shorter than the time for which the guard keeps the credential after a signal.
+const lateStoreTimeout = 15 * time.Second
+
 // ByHand stores a request on this machine's Node and returns the Node, which may carry an earlier
-// request instead. While the API server does not answer, it retries and passes the error to log.
-func ByHand(ctx context.Context, link Node, request reclaim.Request, log func(string)) (node.Node, error) {
+// request instead. The running agent escalates a stored request; ByHand does that for one that it
+// cannot store. Without a guard it retries until the API server answers, and passes errors to log.
+func ByHand(command context.Context, link Node, guard Guard, request reclaim.Request, log func(string)) (node.Node, error) {
+	ctx, cancel := context.WithCancel(command)
+	defer cancel()
+	signal := sync.OnceValue(func() bool {
+		if guard.Vetoed() || guard.Signal(ctx, request.Reason) != nil {
+			return false
+		}
+		log("the request is not stored, so this host ends the cluster's pods itself")
+		time.AfterFunc(lateStoreTimeout, cancel)
+		return true
+	})
+	defer time.AfterFunc(controllerTimeout, func() { signal() }).Stop()
+	n, err := storeByHand(ctx, link, request, log)
+	if err != nil && command.Err() == nil && signal() {
+		return n, ErrLeftToGuard
+	}
+	return n, err
+}
+
+func storeByHand(ctx context.Context, link Node, request reclaim.Request, log func(string)) (node.Node, error) {
 	for {
 		select {
 		case <-ctx.Done():

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"5spot.finos.org/node-reclaim/agent/guard"
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
@@ -33,7 +34,7 @@ func TestByHand_StoresARequest(t *testing.T) {
 		return nil
 	})
 	var logged []string
-	n, err := ByHand(t.Context(), f, byHand, func(s string) { logged = append(logged, s) })
+	n, err := ByHand(t.Context(), f, &fakeGuard{err: guard.ErrNoGuard}, byHand, func(s string) { logged = append(logged, s) })
 	require.NoError(t, err)
 	require.Equal(t, "manual: lunch is over", n.Annotations[reclaim.AnnotationReason])
 	require.Equal(t, "2026-04-19T21:30:00Z", n.Annotations[reclaim.AnnotationRequestedAt])
@@ -47,7 +48,7 @@ func TestByHand_KeepsAnEarlierRequest(t *testing.T) {
 	})
 	f.views = make(chan node.View, 1)
 	f.views <- node.View{Standing: node.Present, Node: n}
-	got, err := ByHand(t.Context(), f, byHand, func(string) {})
+	got, err := ByHand(t.Context(), f, &fakeGuard{err: guard.ErrNoGuard}, byHand, func(string) {})
 	require.NoError(t, err)
 	require.Equal(t, "process-match: java", got.Annotations[reclaim.AnnotationReason])
 	require.Empty(t, f.requests())
@@ -55,11 +56,11 @@ func TestByHand_KeepsAnEarlierRequest(t *testing.T) {
 
 func TestByHand_FailsIfRetryingCannotHelp(t *testing.T) {
 	for _, s := range []node.Standing{node.Gone, node.Foreign, node.NoCredential} {
-		_, err := ByHand(t.Context(), linkWith(s), byHand, func(string) {})
+		_, err := ByHand(t.Context(), linkWith(s), &fakeGuard{err: guard.ErrNoGuard}, byHand, func(string) {})
 		require.EqualError(t, err, "detail")
 	}
 	f := linkWith(node.Present)
 	f.failWith(func() error { return node.ErrForbidden })
-	_, err := ByHand(t.Context(), f, byHand, func(string) {})
+	_, err := ByHand(t.Context(), f, &fakeGuard{err: guard.ErrNoGuard}, byHand, func(string) {})
 	require.ErrorIs(t, err, node.ErrForbidden)
 }

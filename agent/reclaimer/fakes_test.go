@@ -70,9 +70,13 @@ type fakeNode struct {
 	fail    func() error
 	patches []map[string]string
 	views   chan node.View
+	// unmounts is optional.
+	unmounts func(context.Context) bool
 }
 
 func (f *fakeNode) Views() <-chan node.View { return f.views }
+
+func (f *fakeNode) Unmounts(ctx context.Context) bool { return f.unmounts != nil && f.unmounts(ctx) }
 
 func (f *fakeNode) Get(context.Context) (node.Node, error) {
 	f.mu.Lock()
@@ -209,6 +213,7 @@ type agent struct {
 	*fakeNode
 	*notices
 	*memory
+	guard     *fakeGuard
 	beats     chan struct{}
 	config    fakeConfig
 	installed bool
@@ -227,6 +232,7 @@ func start(t *testing.T, change ...func(*agent)) *agent {
 		}},
 		notices: &notices{},
 		memory:  &memory{},
+		guard:   &fakeGuard{},
 		beats:   make(chan struct{}),
 		config:  make(fakeConfig),
 	}
@@ -234,7 +240,7 @@ func start(t *testing.T, change ...func(*agent)) *agent {
 		c(a)
 	}
 	r := New(Options{Observer: a.fakeObserver, Record: a.memory, Beats: a.beats, Config: a.config, Node: a.fakeNode, Notifier: a.notices, Clock: clock.RealClock{},
-		Log: slog.New(slog.NewTextHandler(a.notices, nil)), Version: "v1", Installed: func() bool { return a.installed }})
+		Guard: a.guard, Log: slog.New(slog.NewTextHandler(a.notices, nil)), Version: "v1", Installed: func() bool { return a.installed }})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); r.Run(ctx) }()

@@ -1,5 +1,6 @@
 // Package reclaimer is the agent's control loop. It derives a state from the configuration, the
 // matching processes and this machine's Node, and stores the first match as a request on that Node.
+// If the controller does not act on a request, it signals the host's guard.
 package reclaimer
 
 import (
@@ -36,6 +37,8 @@ type Config interface{ Updates() <-chan config.Snapshot }
 type Node interface {
 	API
 	Views() <-chan node.View
+	// Unmounts reports whether the controller has begun the removal, and waits for volumes.
+	Unmounts(ctx context.Context) bool
 }
 
 // Notifier is the service manager, systemd.
@@ -56,6 +59,7 @@ type Options struct {
 	Beats    <-chan struct{}
 	Config   Config
 	Node     Node
+	Guard    Guard
 	Notifier Notifier
 	Clock    clock.Clock
 	Log      *slog.Logger
@@ -91,6 +95,10 @@ type Reclaimer struct {
 	status   string
 	// renewedAt is the time in the state annotation of an armed agent.
 	renewedAt time.Time
+	// vetoed is true while the controller wants requests to have no effect. stopEscalation is nil
+	// unless a request is open.
+	vetoed         bool
+	stopEscalation context.CancelFunc
 
 	requests *attempts
 	states   *attempts
@@ -102,6 +110,7 @@ func New(o Options) *Reclaimer {
 	return &Reclaimer{
 		opts:     o,
 		record:   o.Record.Load(),
+		vetoed:   o.Guard.Vetoed(),
 		requests: newAttempts(o.Clock, node.Backoff),
 		states:   newAttempts(o.Clock, stateBackoff),
 	}
@@ -157,6 +166,7 @@ func (r *Reclaimer) reconcile(ctx context.Context) {
 	r.reconcilePending()
 	r.enter(decide(r.facts()))
 	r.request(ctx)
+	r.escalate(ctx)
 	r.announce(ctx)
 	r.notify()
 }

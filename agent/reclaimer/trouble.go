@@ -29,7 +29,7 @@ func (t *trouble) report(log *slog.Logger, now time.Time, err error) {
 	}
 	t.logged = now
 	if forbidden {
-		log.Error("reclaim request forbidden by the API server, this machine stays in the cluster", "error", err)
+		log.Error("reclaim request forbidden by the API server", "error", err)
 		return
 	}
 	log.Warn("request not stored, retrying", "error", err)

@@ -15,6 +15,9 @@ const (
 	AnnotationRequestedAt = "5spot.finos.org/reclaim-requested-at"
 	// AnnotationAgentState is the agent's AgentState as JSON.
 	AnnotationAgentState = "5spot.finos.org/reclaim-agent-state"
+	// AnnotationSuspended is "true" while the controller runs with --suspend-eject. The host then does
+	// not remove the cluster itself after a request.
+	AnnotationSuspended = "5spot.finos.org/reclaim-suspended"
 	// LabelAgent selects the Nodes on which the agent is installed, if its value is
 	// LabelAgentEnabled.
 	LabelAgent = "5spot.finos.org/reclaim-agent"

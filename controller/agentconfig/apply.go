@@ -84,9 +84,9 @@ func (a action) run(ctx context.Context, c client.Client, ownerID string) error 
 	case addTaint, removeTaint:
 		return a.patchTaint(ctx, c)
 	case applyLabel:
-		return c.Apply(ctx, withLabel(node, ownerID), FieldManager)
+		return c.Apply(ctx, a.withLabel(node, ownerID), FieldManager)
 	case takeOver:
-		return c.Apply(ctx, withLabel(node, ownerID), FieldManager, client.ForceOwnership)
+		return c.Apply(ctx, a.withLabel(node, ownerID), FieldManager, client.ForceOwnership)
 	case releaseLabel:
 		return c.Apply(ctx, node.WithAnnotations(map[string]string{reclaim.LabelProjectedBy: ownerID}), FieldManager)
 	case clearState:
@@ -101,7 +101,10 @@ func (a action) run(ctx context.Context, c client.Client, ownerID string) error 
 	return fmt.Errorf("no such action: %s", a.verb)
 }
 
-func withLabel(node *apply.NodeApplyConfiguration, ownerID string) *apply.NodeApplyConfiguration {
+func (a action) withLabel(node *apply.NodeApplyConfiguration, ownerID string) *apply.NodeApplyConfiguration {
+	if a.suspended {
+		node.WithAnnotations(map[string]string{reclaim.AnnotationSuspended: "true"})
+	}
 	return node.WithLabels(map[string]string{reclaim.LabelAgent: reclaim.LabelAgentEnabled}).
 		WithAnnotations(map[string]string{reclaim.LabelProjectedBy: ownerID})
 }

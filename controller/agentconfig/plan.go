@@ -58,7 +58,9 @@ func (d desired) keeps() []string {
 // observed is the current state of a child cluster.
 type observed struct {
 	// ownerID is the value of reclaim.LabelProjectedBy on the objects of this controller.
-	ownerID   string
+	ownerID string
+	// suspended is the desired state of reclaim.AnnotationSuspended.
+	suspended bool
 	namespace *corev1.Namespace
 	nodes     map[string]*corev1.Node
 	// configs are the ConfigMaps with the mark of any controller, by name.
@@ -131,6 +133,8 @@ type action struct {
 	machine, text string
 	// state is the agent's state on which a change of the taint was decided.
 	state reclaim.AgentState
+	// suspended adds reclaim.AnnotationSuspended to the label.
+	suspended bool
 }
 
 // plan returns the writes that lead to the desired state, as sequences: a failure ends its own
@@ -196,11 +200,15 @@ func (o *observed) planApply(d desired) []action {
 	switch {
 	case optedOut:
 	case o.foreign(d):
-		actions = append(actions, action{verb: takeOver, node: d.node.Name, uid: d.node.UID})
-	case !labelled || d.node.Annotations[reclaim.LabelProjectedBy] != o.ownerID:
-		actions = append(actions, action{verb: applyLabel, node: d.node.Name, uid: d.node.UID})
+		actions = append(actions, action{verb: takeOver, node: d.node.Name, uid: d.node.UID, suspended: o.suspended})
+	case !labelled || d.node.Annotations[reclaim.LabelProjectedBy] != o.ownerID || isSuspended(d.node) != o.suspended:
+		actions = append(actions, action{verb: applyLabel, node: d.node.Name, uid: d.node.UID, suspended: o.suspended})
 	}
 	return actions
+}
+
+func isSuspended(node *corev1.Node) bool {
+	return node.Annotations[reclaim.AnnotationSuspended] == "true"
 }
 
 func (o *observed) current(configMap *corev1.ConfigMap, d desired) bool {

@@ -32,6 +32,7 @@ func (r *Reconciler) readChild(ctx context.Context, key childcluster.ClusterKey,
 		return nil, err
 	}
 	seen := newObserved(r.ownerID(key), namespaces.Items, nodes.Items, configs.Items)
+	seen.suspended = r.Suspended
 	for _, sm := range siblings {
 		seen.leaveOut(sm)
 	}

@@ -57,7 +57,9 @@ type Reconciler struct {
 	// Management identifies this management cluster among those that lend machines to the same child
 	// cluster; see Identity.
 	Management types.UID
-	Events     events.EventRecorder
+	// Suspended is --suspend-eject, which the agents learn from their Nodes.
+	Suspended bool
+	Events    events.EventRecorder
 	// Wrap wraps the reconciler to record metrics.
 	Wrap func(controller string, inner reconcile.Reconciler) reconcile.Reconciler
 

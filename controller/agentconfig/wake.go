@@ -139,7 +139,8 @@ func nodeMatters(old, node *corev1.Node) bool {
 	if old == nil || node == nil || old.UID != node.UID || reports(old) != reports(node) {
 		return true
 	}
-	if Tainted(old) != Tainted(node) || stateChanged(old, node) || old.Annotations[reclaim.LabelProjectedBy] != node.Annotations[reclaim.LabelProjectedBy] {
+	if Tainted(old) != Tainted(node) || isSuspended(old) != isSuspended(node) ||
+		stateChanged(old, node) || old.Annotations[reclaim.LabelProjectedBy] != node.Annotations[reclaim.LabelProjectedBy] {
 		return true
 	}
 	before, had := old.Labels[reclaim.LabelAgent]

@@ -21,6 +21,7 @@ func nodeAnnotations() map[string]int {
 		reclaim.AnnotationReason:      4 * reclaim.MaxReasonBytes,
 		reclaim.AnnotationRequestedAt: 64,
 		reclaim.AnnotationAgentState:  4096 + 1,
+		reclaim.AnnotationSuspended:   len("true") + 1,
 		reclaim.LabelProjectedBy:      64,
 		v1alpha1.LentToAnnotation:     128,
 		v1alpha1.UnclaimedAnnotation:  len(UnclaimedCordoned),

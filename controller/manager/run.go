@@ -161,7 +161,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 	}
 	agents := &agentconfig.Reconciler{
 		Client: management, Live: mgr.GetAPIReader(), Latest: management.latest, Children: children,
-		Version: version, Management: identity, Events: mgr.GetEventRecorder("5spot-controller"), Wrap: counted.Reconciler,
+		Version: version, Management: identity, Suspended: o.SuspendEject, Events: mgr.GetEventRecorder("5spot-controller"), Wrap: counted.Reconciler,
 	}
 	connections := &childcluster.Reconciler{
 		Client: mgr.GetClient(), Cache: children, Wrap: counted.Reconciler,

@@ -79,6 +79,7 @@ func TestReclaimAnnotations_WrittenByOwnNodeOnly(t *testing.T) {
 	t.Log("the label that installs the agent")
 	denied(agent("enabled"), label, pod, kubelet)
 	denied(annotation("projected-by: x"), label, pod)
+	denied(annotation("reclaim-suspended: 'true'"), label, pod, kubelet)
 	allowed(agent("enabled"), admin)
 	denied(agent("null"), label, pod)
 

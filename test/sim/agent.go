@@ -27,14 +27,31 @@ type agent struct {
 	matched  string
 	state    *reclaim.AgentState
 	updating bool
+	// suspended is what the agent has last read on its Node.
+	suspended bool
+	// openSince is when the timer of the open request began; zero without one.
+	openSince time.Time
+	// session is that of the host in which the agent's timers run.
+	session int
 }
+
+// The agent's timeouts before it signals the guard, as in agent/reclaimer.
+const controllerTimeout, volumeTimeout, volumeCheckTimeout = 5 * time.Second, 15 * time.Second, time.Second
 
 // wake has the agent check its Node, its configuration and the processes.
 func (a *agent) wake() {
 	h := a.h
+	if h.power == asleep {
+		return
+	}
+	defer a.escalate()
 	if !a.wanted() {
 		a.armed, a.text, a.matched, a.spared = false, "", "", nil
 		return
+	}
+	if a.session != h.session { // the host has slept
+		a.session, a.openSince = h.session, time.Time{}
+		h.during(10*time.Millisecond, func() { a.report(a.state); a.request() })
 	}
 	a.spared = slices.DeleteFunc(a.spared, func(entry string) bool { return !h.Runs(entry) })
 	for _, entry := range a.entries {
@@ -43,16 +60,59 @@ func (a *agent) wake() {
 			h.during(10*time.Millisecond, a.request)
 		}
 	}
-	if !a.updating && a.text != h.AgentConfig().Data[reclaim.ConfigKey] {
+	if !a.updating && !h.cutOff() && a.text != h.AgentConfig().Data[reclaim.ConfigKey] {
 		a.install()
 	}
 }
 
-// wanted reports whether the agent can run, and the Node has the label and the configuration.
+// cutOff reports whether the host's requests to the child cluster fail.
+func (h *Host) cutOff() bool { return !h.online() || h.w.faults.childAway }
+
+// wanted reports whether the agent can run, and the Node has the label and the configuration. An
+// agent that is cut off stays as it is, unless its credential has expired.
 func (a *agent) wanted() bool {
+	switch h := a.h; {
+	case !h.On() || h.has(AgentDead) || h.k0s == nil || h.k0s.guard.hasExpired() || !h.k0s.running && !h.k0s.guard.isSignalled():
+		return false
+	case h.cutOff():
+		return a.armed
+	default:
+		return h.node != nil && h.node.Labels[reclaim.LabelAgent] == reclaim.LabelAgentEnabled && h.AgentConfig() != nil
+	}
+}
+
+// escalate signals the guard when a request has been open for too long.
+func (a *agent) escalate() {
 	h := a.h
-	return h.On() && !h.has(AgentDead) && h.k0s != nil && h.k0s.running && h.node != nil &&
-		h.node.Labels[reclaim.LabelAgent] == reclaim.LabelAgentEnabled && h.AgentConfig() != nil
+	if !h.cutOff() && h.node != nil {
+		a.suspended = h.node.Annotations[reclaim.AnnotationSuspended] == "true"
+	}
+	if !a.armed || a.suspended || a.matched == "" && !requests(h.node) {
+		a.openSince = time.Time{}
+		return
+	}
+	if !a.openSince.IsZero() {
+		return
+	}
+	since := time.Now()
+	a.openSince = since
+	h.during(controllerTimeout, func() {
+		h.during(a.furtherDelay(), func() {
+			if a.openSince.Equal(since) && h.k0s != nil && h.k0s.guard != nil {
+				h.k0s.endPods()
+			}
+		})
+	})
+}
+
+func (a *agent) furtherDelay() time.Duration {
+	switch node := a.h.node; {
+	case a.h.cutOff():
+		return volumeCheckTimeout
+	case requests(node) && node.Spec.Unschedulable && len(node.Status.VolumesInUse) > 0:
+		return volumeTimeout
+	}
+	return 0
 }
 
 func (a *agent) install() {
@@ -82,7 +142,7 @@ func (a *agent) arm() {
 			a.spared = append(a.spared, entry)
 		}
 	}
-	a.installed, a.armed, a.entries = true, true, entries
+	a.installed, a.armed, a.entries, a.session = true, true, entries, a.h.session
 	a.h.Note("agent: armed")
 	a.state = &reclaim.AgentState{State: reclaim.StateArmed, ConfigHash: config.Hash(), AlreadyRunning: slices.Clone(a.spared)}
 	a.report(a.state)
@@ -99,7 +159,7 @@ func (a *agent) report(state *reclaim.AgentState) {
 		state.RenewedAt = time.Now().UTC().Format(time.RFC3339)
 		h.during(reclaim.RenewInterval, func() { a.report(state) })
 	}
-	if h.online() && !h.w.faults.childAway {
+	if !h.cutOff() {
 		encoded, _ := json.Marshal(state) // strings alone
 		a.annotate(map[string]string{reclaim.AnnotationAgentState: string(encoded)})
 	}
@@ -110,7 +170,7 @@ func (a *agent) request() {
 	switch h := a.h; {
 	case a.matched == "" || requests(h.node):
 		a.matched = ""
-	case !h.online() || h.w.faults.childAway:
+	case h.cutOff():
 		h.during(time.Second, a.request)
 	default:
 		h.Note("agent: requests the Node's removal")

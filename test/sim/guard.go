@@ -14,17 +14,40 @@ const (
 	// guardMisses is how often in a row the Node has to be missing, and guardPatience how often if it
 	// was never seen.
 	guardMisses, guardPatience = 3, 300
+	// guardRejections and guardDistrusts are how often in a row the credential has to be rejected, or
+	// the API server not be trusted.
+	guardRejections, guardDistrusts = 31, 361
+	// guardKillTime is from a signal until the pods are dead, guardStoreTime from then to the clean-up.
+	guardKillTime, guardStoreTime = 500 * time.Millisecond, 25 * time.Second
 )
 
-// guard is 5spot-guard.service: it cleans the host when the kubelet's Node is gone or replaced.
+// guard is 5spot-guard.service: it cleans the host when the kubelet's Node is gone or replaced,
+// when its credential stays rejected, and after a signal of the agent.
 type guard struct {
 	// node and begun are on the disk: the first Node that it saw, and whether a clean-up has begun.
 	node  types.UID
 	begun bool
 	// misses counts the polls in a row without the Node, unreported those at which stranded was true.
 	misses, unreported int
+	// lockouts counts those at which lockedOut was true, because of a new CA unless expired is true.
+	lockouts           int
+	expired, signalled bool
 	// due is the time of the next poll.
 	due time.Time
+}
+
+func (g *guard) hasExpired() bool  { return g != nil && g.expired }
+func (g *guard) isSignalled() bool { return g != nil && g.signalled }
+
+// ExpireCredential lets the certificate of a lent host's kubelet expire. The host needs a guard.
+func (h *Host) ExpireCredential() {
+	h.act("fault: the kubelet's certificate has expired", func() { h.k0s.credential, h.k0s.guard.expired = false, true })
+}
+
+// lockedOut reports whether the guard reaches the API server with a credential that no longer works.
+func (h *Host) lockedOut() bool {
+	return h.On() && h.k0s != nil && h.k0s.guard != nil && h.k0s.guard.node != "" &&
+		!h.k0s.credential && !h.has(NoNetwork) && !h.w.faults.childAway
 }
 
 // guardAnswered reports whether the host has a guard, and the API server answers it.
@@ -36,17 +59,17 @@ func (h *Host) stranded() bool {
 	if !h.On() || h.k0s == nil || h.k0s.guard == nil || !h.agent.installed {
 		return false
 	}
-	rejected := !h.k0s.credential && !h.has(NoNetwork) && !h.w.faults.childAway
-	return (rejected || h.has(AgentDead)) && slices.ContainsFunc(h.agent.entries, h.Runs)
+	return (h.lockedOut() || h.has(AgentDead)) && slices.ContainsFunc(h.agent.entries, h.Runs)
 }
 
 // wakeGuard plans the next poll, unless that would find nothing new.
 func (h *Host) wakeGuard() {
-	if !h.guardAnswered() && !h.stranded() {
+	alarmed := h.stranded() || h.lockedOut()
+	if !h.guardAnswered() && !alarmed {
 		return
 	}
 	k, g := h.k0s, h.k0s.guard
-	if g.due.After(time.Now()) || h.node != nil && h.node.UID == g.node && !h.stranded() && g.unreported == 0 {
+	if g.due.After(time.Now()) || h.node != nil && h.node.UID == g.node && !alarmed && g.unreported == 0 {
 		return
 	}
 	interval := guardInterval
@@ -66,8 +89,11 @@ func (g *guard) poll(h *Host) bool {
 	if g.unreported++; !h.stranded() {
 		g.unreported = 0
 	}
+	if g.lockouts++; !h.lockedOut() {
+		g.lockouts = 0
+	}
 	switch {
-	case g.unreported >= guardMisses:
+	case g.unreported >= guardMisses, g.expired && g.lockouts >= guardRejections, g.lockouts >= guardDistrusts:
 		return true
 	case !h.guardAnswered():
 		g.misses = 0
@@ -90,6 +116,27 @@ func (h *Host) guardBoot() {
 	}
 }
 
+// endPods is the guard's answer to a signal. The agent stays until the clean-up.
+func (k *k0s) endPods() {
+	if k.guard.begun {
+		return
+	}
+	k.h.Note("guard: ends the pods")
+	k.running, k.stopped, k.guard.begun, k.guard.signalled = false, true, true, true
+	k.h.during(guardKillTime, func() { clear(k.h.containers) })
+	k.h.w.loop.After(guardStoreTime, k.cleanWhenAwake)
+}
+
+func (k *k0s) cleanWhenAwake() {
+	switch h := k.h; {
+	case h.k0s != k || h.power == off: // guardBoot continues
+	case h.power == asleep:
+		h.w.loop.After(guardInterval, k.cleanWhenAwake)
+	default:
+		h.update(k.cleanItself)
+	}
+}
+
 func (k *k0s) cleanItself() {
 	k.h.Note("guard: cleans the host")
 	k.stop(true)
@@ -109,6 +156,6 @@ func (k *k0s) stop(byProduct bool) {
 		k.h.agent.installed = false
 	}
 	if byProduct && k.guard != nil {
-		k.guard.begun = true
+		k.guard.begun, k.guard.signalled = true, false
 	}
 }

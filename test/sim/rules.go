@@ -14,14 +14,15 @@ import (
 // Rule is an invariant.
 type Rule string
 
-// What must always hold. Times do not count while an API server is down or no controller leads.
+// What must always hold. RuleOwnerFirst holds whatever is down. The times of the other rules, which
+// need the controller, do not count while an API server is down or no controller leads.
 const (
 	RuleOneMachine Rule = "never two Machines for a ScheduledMachine"
 	RuleHeldOut    Rule = "no Machine is created while the machine is held out, nor outside its schedule"
 	RuleRecord     Rule = "the record of a removal is stored before its Node is deleted"
 	RuleNodeGone   Rule = "a request leads to the Node gone within 5 s"
 	RuleOneEvent   Rule = "one EmergencyReclaim event per request"
-	RuleOwnerFirst Rule = "no pods 5 s after the owner started a listed program"
+	RuleOwnerFirst Rule = "no pods 5 s after the owner started a listed program, or 10 s during an outage"
 	RuleCleanBoot  Rule = "no pods 30 s after a boot outside the schedule"
 )
 
@@ -46,8 +47,10 @@ type Violation struct {
 
 const (
 	// promised is how soon after the start of a listed program no pod may run any more.
-	promised  = 5 * time.Second
-	bootLimit = 30 * time.Second
+	promised = 5 * time.Second
+	// promisedInOutage is the same if the controller, the API server or the host's network is down.
+	promisedInOutage = 10 * time.Second
+	bootLimit        = 30 * time.Second
 	// installing is how long a new Node may be without its agent: until then the start of a program
 	// cannot be noticed.
 	installing = time.Minute
@@ -66,8 +69,8 @@ type alarm struct {
 	longest time.Duration
 }
 
-// set begins or ends what is watched. rings is when it has lasted too long.
-func (a *alarm) set(h *Host, holds bool, start time.Time, limit time.Duration, ring func()) {
+// set begins or ends what is watched. It calls ring if that still lasts when await calls back.
+func (a *alarm) set(holds bool, await func(check func()), ring func()) {
 	if !holds {
 		if !a.since.IsZero() {
 			a.since, a.longest = time.Time{}, max(a.longest, time.Since(a.since))
@@ -77,14 +80,24 @@ func (a *alarm) set(h *Host, holds bool, start time.Time, limit time.Duration, r
 	if a.since.IsZero() {
 		since := time.Now()
 		a.since = since
-		h.w.loop.At(latest(since, start.Add(limit)), func() {
-			h.awaitBy(start, limit, func() {
-				if a.since.Equal(since) {
-					ring()
-				}
-			})
+		await(func() {
+			if a.since.Equal(since) {
+				ring()
+			}
 		})
 	}
+}
+
+// awaitPromise calls check when the owner has to have the host back.
+func (h *Host) awaitPromise(start time.Time, check func()) {
+	cutOff := h.cutOff()
+	h.w.loop.At(start.Add(promised), func() {
+		if cutOff || h.cutOff() || h.w.faults.down.during(start, time.Now()) > 0 {
+			h.w.loop.At(start.Add(promisedInOutage), check)
+			return
+		}
+		check()
+	})
 }
 
 // check evaluates the rules about pods after each change of the host.
@@ -94,11 +107,15 @@ func (h *Host) check() {
 	if h.node != nil && !h.agent.armed {
 		start = latest(start, h.node.CreationTimestamp.Add(installing))
 	}
-	h.beside.set(h, pods && h.needed(), start, promised, func() {
+	h.beside.set(pods && h.needed(), func(check func()) { h.awaitPromise(start, check) }, func() {
 		h.violated(RuleOwnerFirst, "%d pods run on the host", len(h.containers))
 	})
 	closed := h.w.closedFor(now)
-	h.outside.set(h, pods && closed > 0 && closed > now.Sub(h.booted), h.booted, bootLimit, func() {
+	booted := h.booted
+	afterBoot := func(check func()) {
+		h.w.loop.At(latest(now, booted.Add(bootLimit)), func() { h.awaitBy(booted, bootLimit, check) })
+	}
+	h.outside.set(pods && closed > 0 && closed > now.Sub(booted), afterBoot, func() {
 		h.violated(RuleCleanBoot, "%d pods run on the host, which was booted at %s", len(h.containers), clock(h.booted))
 	})
 }

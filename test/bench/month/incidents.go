@@ -23,6 +23,8 @@ type incident struct {
 	// program. repair ends a cause that the product cannot end.
 	strike                func(*testing.T, *sim.World, []*sim.Host)
 	each, atStart, repair step
+	// restore is repair for the world.
+	restore func(*sim.World)
 }
 
 type step = func(*testing.T, *sim.World, *sim.Host)
@@ -36,7 +38,7 @@ func (i incident) with(defect sim.Defect) incident {
 }
 
 func incidents() []incident {
-	return []incident{
+	return append([]incident{
 		incident{name: "the agent's image cannot be pulled", early: true}.with(sim.NoAgentImage),
 		incident{name: "the agent never starts, or finds no credential", early: true}.with(sim.AgentDead),
 		incident{name: "the agent dies while pods run"}.with(sim.AgentDead),
@@ -63,6 +65,31 @@ func incidents() []incident {
 		{name: "the child cluster gets a new CA", each: do((*sim.Host).RevokeCredential)},
 		{name: "the management cluster is restored to before the join", early: true, strike: restoreManagement},
 		{name: "the backup lacks the ScheduledMachine", early: true, strike: restoreWithout, repair: create},
+	}, outages()...)
+}
+
+// outages are the incidents in which a request cannot be handled.
+func outages() []incident {
+	start := func(w *sim.World) { w.StartController(sim.Flags{}) }
+	return []incident{
+		{name: "the controller is down", strike: func(_ *testing.T, w *sim.World, _ []*sim.Host) { w.StopController() }, restore: start},
+		{
+			name:    "the management cluster is down, with the child's API server",
+			strike:  func(_ *testing.T, w *sim.World, _ []*sim.Host) { w.StopController(); w.ChildDown() },
+			restore: func(w *sim.World) { w.ChildUp(); start(w) },
+		},
+		incident{name: "the office's uplink is down"}.with(sim.NoNetwork),
+		incident{name: "a laptop sleeps, and wakes at home", strike: sleepFor(time.Hour, func(h *sim.Host) { h.Break(sim.NoNetwork) })}.with(sim.NoNetwork),
+		{name: "the kubelet's certificate expires during a holiday", strike: sleepFor(48*time.Hour, (*sim.Host).ExpireCredential)},
+	}
+}
+
+func sleepFor(d time.Duration, meanwhile func(*sim.Host)) func(*testing.T, *sim.World, []*sim.Host) {
+	return func(t *testing.T, w *sim.World, hosts []*sim.Host) {
+		apply(t, w, do((*sim.Host).Sleep), hosts...)
+		w.Pass(d)
+		apply(t, w, do(meanwhile), hosts...)
+		apply(t, w, do((*sim.Host).PowerOn), hosts...)
 	}
 }
 

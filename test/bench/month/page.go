@@ -69,7 +69,7 @@ marked with \*. The figures are those of the worst host. The run fails if one st
 	for _, i := range incidents() {
 		t.Run(i.name, func(t *testing.T) {
 			o := i.try(t)
-			if i.repair != nil {
+			if i.repair != nil || i.restore != nil {
 				i.name += ` \*`
 			}
 			fmt.Fprintf(&b, "| %s | %.1f s | %.0f min | %d |\n", i.name, o.beside.Seconds(), o.back.Minutes(), o.joins)

@@ -44,6 +44,9 @@ func (i incident) try(t *testing.T) (worst outcome) {
 		}
 		w.Pass(repairDelay)
 		apply(t, w, do(func(h *sim.Host) { h.Close(sim.Program) }), hosts...)
+		if i.restore != nil {
+			i.restore(w)
+		}
 		apply(t, w, i.repair, hosts...)
 		worst.back = awaitLent(w, hosts, returnLimit)
 		for _, h := range hosts {

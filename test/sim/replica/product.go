@@ -46,7 +46,7 @@ func (r *Replica) product() []setup.Controller {
 	}
 	agents := &agentconfig.Reconciler{
 		Client: cached, Live: live, Children: r.children.Cache, Version: capi.V1Beta2,
-		Management: "management", Events: r.Events, Wrap: counted.Reconciler,
+		Management: "management", Suspended: r.Flags.SuspendEject, Events: r.Events, Wrap: counted.Reconciler,
 	}
 	if r.Plant != nil {
 		r.Plant(removal, ordinary)

@@ -1,0 +1,81 @@
+// Package guard signals 5spot-guard.service, which a join has installed on the host. On a signal it
+// ends the cluster's pods and cleans the host, without the controller or the network.
+package guard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+)
+
+const (
+	// pipePath is the named pipe that guard.sh reads. Each line is a signal, and has its reason.
+	pipePath = "/var/lib/5spot-host/reclaim"
+	// vetoPath is in the RuntimeDirectory of the agent's unit. It is a file because the command
+	// reclaim and a restarted agent need it when the Node cannot be read.
+	vetoPath = "/run/5spot-reclaim-agent/veto"
+	// restartTimeout is longer than the RestartSec of the guard's unit.
+	restartTimeout = 40 * time.Second
+)
+
+// ErrNoGuard means that the host has no guard, or one of a version that takes no signals.
+var ErrNoGuard = errors.New("this host has no guard that takes signals")
+
+// Guard is the guard of the host with this root directory.
+type Guard struct{ Root string }
+
+// Signal has the guard remove the cluster from the host. It waits for a guard that is restarting.
+func (g Guard) Signal(ctx context.Context, reason string) error {
+	err := wait.PollUntilContextTimeout(ctx, time.Second, restartTimeout, true, func(context.Context) (bool, error) {
+		err := g.write(reclaim.CleanReason(reason) + "\n")
+		if errors.Is(err, syscall.ENXIO) { // the pipe has no reader
+			return false, nil
+		}
+		return true, err
+	})
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return ErrNoGuard
+	case err != nil:
+		return fmt.Errorf("signalling 5spot-guard.service: %w", err)
+	}
+	return nil
+}
+
+func (g Guard) write(line string) error {
+	pipe, err := os.OpenFile(filepath.Join(g.Root, pipePath), os.O_WRONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return err
+	}
+	_, err = pipe.WriteString(line)
+	return errors.Join(err, pipe.Close())
+}
+
+// Vetoed reports whether the controller wanted requests to have no effect when the agent last read
+// its Node.
+func (g Guard) Vetoed() bool {
+	_, err := os.Stat(filepath.Join(g.Root, vetoPath))
+	return err == nil
+}
+
+// SetVeto stores the result of Vetoed. It does nothing for an agent that systemd does not run.
+func (g Guard) SetVeto(veto bool) (err error) {
+	if path := filepath.Join(g.Root, vetoPath); veto {
+		err = os.WriteFile(path, nil, 0o600)
+	} else {
+		err = os.Remove(path)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}

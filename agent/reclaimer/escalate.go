@@ -1,0 +1,78 @@
+package reclaimer
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"5spot.finos.org/node-reclaim/agent/node"
+	"5spot.finos.org/node-reclaim/api/reclaim"
+)
+
+const (
+	// controllerTimeout is how long a request is left to the controller.
+	controllerTimeout = 5 * time.Second
+	// volumeTimeout is how long the controller keeps a Node whose kubelet unmounts volumes.
+	volumeTimeout = 15 * time.Second
+	// volumeCheckTimeout is short, because the owner waits and the API server may be silent.
+	volumeCheckTimeout = time.Second
+)
+
+// Guard removes the cluster from the host without the controller. See package guard.
+type Guard interface {
+	Signal(ctx context.Context, reason string) error
+	Vetoed() bool
+	SetVeto(veto bool) error
+}
+
+// escalate runs one timer for as long as a request is open, stored or not. The deletion of the Node
+// ends it: the controller has acted then, and the clean-up may consist of the user's own commands.
+func (r *Reclaimer) escalate(ctx context.Context) {
+	r.updateVeto()
+	request, open := reclaim.RequestFrom(r.view.Node.Annotations, r.opts.Clock.Now())
+	if r.pending != nil {
+		request, open = r.pending.request, true
+	}
+	// An agent that was installed by hand also runs on machines without killIfCommands.
+	due := open && !r.vetoed && (r.view.Node.UID != "" || r.opts.Installed())
+	switch {
+	case due && r.stopEscalation == nil:
+		ctx, r.stopEscalation = context.WithCancel(ctx)
+		go signalLater(ctx, r.opts.Node, r.opts.Guard, request.Reason, r.opts.Log)
+	case !due && r.stopEscalation != nil:
+		r.stopEscalation()
+		r.stopEscalation = nil
+	}
+}
+
+// updateVeto follows the Node. It has the label while spec.killIfCommands is not empty.
+func (r *Reclaimer) updateVeto() {
+	n := r.view.Node
+	vetoed := n.Labels[reclaim.LabelAgent] != reclaim.LabelAgentEnabled || n.Annotations[reclaim.AnnotationSuspended] == "true"
+	if n.UID == "" || vetoed == r.vetoed {
+		return
+	}
+	r.vetoed = vetoed
+	if err := r.opts.Guard.SetVeto(vetoed); err != nil {
+		r.opts.Log.Warn("storing the controller's veto failed", "error", err)
+	}
+}
+
+// signalLater signals the guard unless ctx ends first. The guard would also end the storage driver
+// and the kubelet, so a removal that waits for volumes gets that time.
+func signalLater(ctx context.Context, api Node, guard Guard, reason string, log *slog.Logger) {
+	node.Sleep(ctx, controllerTimeout)
+	check, cancel := context.WithTimeout(ctx, volumeCheckTimeout)
+	defer cancel()
+	if ctx.Err() == nil && api.Unmounts(check) {
+		node.Sleep(ctx, volumeTimeout)
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	if err := guard.Signal(ctx, reason); err != nil {
+		log.Warn("the controller has not removed this machine, and its pods keep running", "reason", reason, "error", err)
+		return
+	}
+	log.Warn("the controller has not removed this machine, so the guard ends its pods", "reason", reason)
+}

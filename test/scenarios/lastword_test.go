@@ -1,0 +1,170 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+// outage keeps the controller from acting on a request, and returns its repair.
+type outage func(desk) (repair func())
+
+func controllerDown(d desk) func() {
+	d.w.StopController()
+	return func() { d.w.StartController(sim.Flags{}) }
+}
+
+func apiServerDown(d desk) func() { d.w.ChildDown(); return d.w.ChildUp }
+
+func linkDown(d desk) func() {
+	d.Break(sim.NoNetwork)
+	return func() { d.Repair(sim.NoNetwork) }
+}
+
+func outages() map[string]outage {
+	return map[string]outage{
+		"no controller": controllerDown,
+		"no API server": apiServerDown,
+		"management cluster down": func(d desk) func() {
+			start, up := controllerDown(d), apiServerDown(d)
+			return func() { up(); start() }
+		},
+		"laptop at home": func(d desk) func() {
+			d.Sleep()
+			repair := linkDown(d)
+			d.w.Pass(time.Hour)
+			d.PowerOn()
+			return repair
+		},
+	}
+}
+
+func (d desk) podsEnded() bool { return d.Containers() == 0 }
+
+func (d desk) podsRun() bool { return d.Containers() == d.Capacity }
+
+func TestOffice_OwnerIsProtectedDuringAnOutage(t *testing.T) {
+	eachLent(t, `"returnAfter":"30m"`, outages(), func(t *testing.T, d desk, begin outage) {
+		repair := begin(d)
+		d.Start(sim.Program)
+		d.await("the host is clean", d.Clean)
+		d.w.Pass(8 * time.Hour)
+		repair()
+		d.w.Pass(time.Hour)
+		require.Greater(t, d.Beside(), 5*time.Second, "the controller has its time")
+		require.Less(t, d.Beside(), 10*time.Second)
+		require.True(t, d.Clean())
+		d.Close(sim.Program)
+		d.AwaitLent(5 * time.Minute)
+	})
+}
+
+func TestOutage_WithoutAMatchEndsNoPod(t *testing.T) {
+	cases := map[string]outage{"no controller": controllerDown, "no API server": apiServerDown, "link down": linkDown}
+	eachLent(t, "", cases, func(t *testing.T, d desk, begin outage) {
+		repair := begin(d)
+		d.Start("vim")
+		d.w.Always("the pods run", 10*time.Minute, d.podsRun)
+		repair()
+		d.w.Pass(20 * time.Minute) // Kubernetes itself replaces the pods of a single Node that was silent
+		require.True(t, d.podsRun())
+		require.Equal(t, 1, d.Joins())
+	})
+}
+
+func TestOutage_RecordAndHoldFollowAStoredRequest(t *testing.T) {
+	for length, begin := range map[time.Duration]outage{time.Hour: controllerDown, 20 * time.Second: apiServerDown, 15 * time.Second: linkDown} {
+		withLent(t, "", func(t *testing.T, d desk) {
+			repair := begin(d)
+			d.Start(sim.Program)
+			d.w.Pass(length)
+			require.True(t, d.podsEnded())
+			repair()
+			d.awaitOut(v1alpha1.PhaseDisabled)
+			require.Equal(t, reclaim.ProcessMatch(sim.Program), d.SM().Status.Reclaim.Reason)
+			d.requireEvents(1, "EmergencyReclaim")
+			d.Close(sim.Program)
+			d.staysOut()
+		})
+	}
+}
+
+func TestOutage_MachineReturnsIfTheRequestWasNeverStored(t *testing.T) {
+	eachLent(t, "", map[string]outage{"no API server": apiServerDown, "link down": linkDown}, func(t *testing.T, d desk, begin outage) {
+		repair := begin(d)
+		d.Start(sim.Program)
+		d.await("the host is clean", d.Clean)
+		d.Close(sim.Program)
+		repair()
+		d.AwaitLent(25 * time.Minute)
+		require.Nil(t, d.SM().Status.Reclaim)
+	})
+}
+
+func TestOutage_KeepsASuspension(t *testing.T) {
+	eachLent(t, "", outages(), func(_ *testing.T, d desk, begin outage) {
+		d.w.StartController(sim.Flags{SuspendEject: true})
+		d.w.Pass(3 * time.Second)
+		begin(d)
+		d.Start(sim.Program)
+		d.w.Always("the pods run", 10*time.Minute, d.podsRun)
+	})
+}
+
+func TestOutage_AfterASuspensionHasEnded(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d desk) {
+		for _, suspended := range []bool{true, false} {
+			d.w.StartController(sim.Flags{SuspendEject: suspended})
+			d.w.Pass(3 * time.Second)
+		}
+		d.w.StopController()
+		d.Start(sim.Program)
+		d.w.Await("the pods have ended", 10*time.Second, d.podsEnded)
+	})
+}
+
+func TestOutage_SparesAProgramThatAlreadyRan(t *testing.T) {
+	eachLent(t, "", outages(), func(_ *testing.T, d desk, begin outage) {
+		d.Start("blender")
+		d.spec(`"killIfCommands":["idea","blender"]`)
+		d.awaitCondition("AgentReady=True/"+v1alpha1.ReasonAlreadyRunning, "blender")
+		begin(d)
+		d.w.Always("the pods run", 10*time.Minute, d.podsRun)
+		d.Close("blender")
+		d.Start("blender")
+		d.w.Await("the pods have ended", 10*time.Second, d.podsEnded)
+	})
+}
+
+func TestOutage_WaitsForVolumesOnlyIfTheControllerHasActed(t *testing.T) {
+	for _, acts := range []time.Duration{0, time.Second} {
+		withLent(t, "", func(t *testing.T, d desk) {
+			d.runJobPod("writer", claimedDisk)
+			d.w.Pass(time.Until(time.Now().Truncate(10 * time.Second).Add(18 * time.Second))) // the kubelet reports in 2 and 12 s
+			d.Start(sim.Program)
+			d.w.Pass(acts)
+			d.w.StopController()
+			d.await("the host is clean", d.Clean)
+			require.Equal(t, acts == 0, drain.UsesVolumes(d.Node()))
+		})
+	}
+}
+
+func TestCredential_ThatStaysRejectedEndsTheLoan(t *testing.T) {
+	for limit, lose := range map[time.Duration]func(desk){5 * time.Minute: desk.ExpireCredential, time.Hour: desk.RevokeCredential} {
+		withLent(t, "", func(_ *testing.T, d desk) {
+			repair := controllerDown(d)
+			lose(d)
+			d.w.Always("the pods run", limit, d.podsRun)
+			d.await("the host is clean", d.Clean)
+			repair()
+			d.AwaitLent(25 * time.Minute)
+		})
+	}
+}
