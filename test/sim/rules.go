@@ -17,13 +17,13 @@ type Rule string
 // What must always hold. RuleOwnerFirst holds whatever is down. The times of the other rules, which
 // need the controller, do not count while an API server is down or no controller leads.
 const (
-	RuleOneMachine Rule = "never two Machines for a ScheduledMachine"
+	RuleOneMachine Rule = "a ScheduledMachine has at most one Machine"
 	RuleHeldOut    Rule = "no Machine is created while the machine is held out, nor outside its schedule"
 	RuleRecord     Rule = "the record of a removal is stored before its Node is deleted"
-	RuleNodeGone   Rule = "a request leads to the Node gone within 5 s"
-	RuleOneEvent   Rule = "one EmergencyReclaim event per request"
-	RuleOwnerFirst Rule = "no pods 5 s after the owner started a listed program, or 10 s during an outage"
-	RuleCleanBoot  Rule = "no pods 30 s after a boot outside the schedule"
+	RuleNodeGone   Rule = "the Node is gone within 5 s of a request"
+	RuleOneEvent   Rule = "each request causes exactly one EmergencyReclaim event"
+	RuleOwnerFirst Rule = "no pod runs 5 s after the owner started a listed program, or 10 s during an outage"
+	RuleCleanBoot  Rule = "no pod runs 30 s after a boot outside the schedule"
 )
 
 // Rules returns all of them.

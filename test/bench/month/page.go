@@ -17,6 +17,18 @@ import (
 //go:embed assumptions.md
 var assumptions string
 
+// legend explains the columns of the first table.
+const legend = `
+- *Harvest* counts only hours in which a workstation is on and the listed program is closed, while
+  its owner is away and the schedule is open. It is the share of those in which the Node took pods
+  and the agent was armed. Hours in which a host is off or asleep, or the program is left open, are
+  not lent and not counted, so the lent share of a whole night is far lower.
+- *Harm* is the time in which pods ran beside the owner's program (from the sixth second on), or
+  outside the schedule and its grace period, on all machines together.
+- A machine is *out for good* if it is disabled at the end, or is not lent within three more days
+  on which its host is on and idle.
+`
+
 // writePage runs everything that the page shows.
 func writePage(t *testing.T, out string) {
 	page := strings.Join([]string{
@@ -39,7 +51,7 @@ func figures(t *testing.T, machines int) string {
 		o.Seed, o.machines, o.days = 1, machines, days
 		text += simulateSeeds(t, o, 1)[0].row(o.name)
 	}
-	return text
+	return text + legend
 }
 
 func invariants(t *testing.T, seeds, machines int) string {
@@ -47,12 +59,15 @@ func invariants(t *testing.T, seeds, machines int) string {
 	for _, r := range simulateSeeds(t, options{name: "with faults", Options: sim.Options{Seed: 1, Faults: true}, machines: machines, days: days}, seeds) {
 		reclaims += r.Reclaims
 	}
-	text := fmt.Sprintf("## Invariants\n%d seeds with %d workstations and faults, %d reclaims in all.\n\n| what must always hold | violated |\n|---|---|\n",
+	text := fmt.Sprintf("## Invariants\nThese rules held in %d runs with %d workstations and the faults below, with %d reclaims in all:\n\n",
 		seeds, machines, reclaims)
 	for _, rule := range sim.Rules() {
-		text += fmt.Sprintf("| %s | never |\n", rule) // a violation fails the run, and then no page is written
+		text += fmt.Sprintf("- %s\n", rule) // a violation fails the run, and then no page is written
 	}
-	return text
+	return text + `
+The time limits exclude outages of an API server or the controller, except for the rule that names
+them. The limit for pods beside a program also excludes the first minute of a Node without an agent.
+`
 }
 
 // breakdowns runs the incidents and the rush.
@@ -61,9 +76,10 @@ func breakdowns(t *testing.T) string {
 	b.WriteString(`## When something breaks
 Each row is a world of five workstations that all suffer the incident. Four owners start the program
 1 s, 1, 6 and 40 minutes later. After two hours they close it, and an administrator repairs what is
-marked with \*. The figures are those of the worst host. The run fails if one stays out.
+marked with \*. The time until a host is lent again counts from then. The figures are those of the
+worst host, and the run fails if one stays out.
 
-| incident | containers beside the program | lent again after the two hours | Machines created |
+| incident | how long pods ran beside the program | time until the host is lent again | Machines created for it |
 |---|---|---|---|
 `)
 	for _, i := range incidents() {

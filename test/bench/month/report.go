@@ -30,7 +30,7 @@ type report struct {
 	Story string
 }
 
-const header = "| | harvest | harm, minutes | out for good | joins per machine | reclaims per machine |\n|---|---|---|---|---|---|\n"
+const header = "| settings | harvest (host on, program closed) | harm, in minutes | machines out for good, and why | joins per machine | reclaims per machine |\n|---|---|---|---|---|---|\n"
 
 func (r report) row(name string) string {
 	perMachine := func(count int) float64 { return float64(count) / float64(r.Machines) }
