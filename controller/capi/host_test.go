@@ -51,6 +51,9 @@ uploaded /etc/haproxy/certs/server.crt
 uploaded /etc/haproxy/certs/server.key
 uploaded /var/lib/k0s/images/a.tar
 created /usr/local/bin/k0s
+program /usr/local/bin/k0s
+k0s-directory /var/lib/k0s
+port 10250
 priority idle
 command $(id)
 argv '; touch /pwned; '

@@ -31,17 +31,48 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 		Uploaded:       []string{fileIn(remote["workingDir"], "/etc/k0smotron", "k0s_install.sh"), ingress + "ca.crt", ingress + "server.crt", ingress + "server.key"},
 		Idle:           sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
 		MemoryReserve:  sm.Spec.MemoryReserve,
+		Isolation:      string(sm.Spec.HostIsolation),
+		Program:        fileIn(bootstrap["k0sInstallDir"], "/usr/local/bin", "k0s"),
+		KubeletPort:    cmp.Or(option(flags, "--port", `[0-9]+`), "10250"),
 	}
+	arguments := fmt.Sprintln(others...)
+	join.ExternalRuntime, join.Directories = strings.Contains(arguments, "--cri-socket"), directoriesOf(arguments)
 	standard := regexp.MustCompile(`-root-dir[= "']+/var/lib/kubelet/?(["'\s]|$)`)
-	join.StandardKubeletDirectory = standard.MatchString(fmt.Sprintln(others...) + flags)
+	join.StandardKubeletDirectory = standard.MatchString(arguments + flags)
 	if !CleansPods(sm) {
 		return join // the user's clean-up commands may need the user's files and k0s
 	}
 	join.Uploaded = append(join.Uploaded, join.Files...)
 	if preInstalled, _ := bootstrap["preInstalledK0s"].(bool); !preInstalled {
-		join.Created = []string{fileIn(bootstrap["k0sInstallDir"], "/usr/local/bin", "k0s")}
+		join.Created = []string{join.Program}
 	}
 	return join
+}
+
+// option returns the last value of an option in arguments for a shell, if all of it matches a pattern.
+func option(arguments, name, pattern string) string {
+	options := regexp.MustCompile(name+`[= ]+((?:"[^"]*"|'[^']*'|[^\s"'])+)`).FindAllStringSubmatch(arguments, -1)
+	if options == nil {
+		return ""
+	}
+	value := strings.NewReplacer(`"`, "", "'", "").Replace(options[len(options)-1][1])
+	return regexp.MustCompile("^" + pattern + "$").FindString(value)
+}
+
+// directoriesOf returns the directories that k0s reset deletes, except those that the shell computes.
+func directoriesOf(arguments string) []string {
+	const literal = "/[^$`\\\\]*"
+	data := "/var/lib/k0s"
+	if strings.Contains(arguments, "--data-dir") {
+		data = option(arguments, "--data-dir", literal)
+	}
+	var directories []string
+	for _, directory := range []string{data, option(arguments, "--kubelet-root-dir", literal)} {
+		if directory != "" {
+			directories = append(directories, path.Clean(directory))
+		}
+	}
+	return directories
 }
 
 func fileIn(directory any, byDefault, name string) string {
@@ -61,15 +92,19 @@ func pathsOf(bootstrap map[string]any) []string {
 	return paths
 }
 
-// addKubeletFlags merges the flags for priority and memory with the user's into one argument.
+// addKubeletFlags merges the flags for priority, memory and disk with the user's into one argument.
 // k0smotron puts its value between double quotes in a shell command. k0s splits it at spaces, and
 // uses the last of several flags with one name.
 func addKubeletFlags(bootstrap map[string]any, join hostscripts.Join) {
 	reserves := join.MemoryReserve == "" || strings.ContainsAny(join.MemoryReserve, "123456789")
-	if _, ok := listOf(bootstrap, "args"); !ok || !reserves && !join.Idle {
+	limitsDisk := v1alpha1.HostIsolation(join.Isolation).HidesFiles()
+	if _, ok := listOf(bootstrap, "args"); !ok || !reserves && !join.Idle && !limitsDisk {
 		return
 	}
 	others, flags := splitArguments(bootstrap)
+	if limitsDisk {
+		flags = " " + hostscripts.DiskFlags + flags
+	}
 	if join.Idle {
 		flags = hostscripts.CgroupFlags + flags
 	}

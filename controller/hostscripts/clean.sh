@@ -1,133 +1,10 @@
-# shellcheck shell=sh disable=SC2154,SC2034
+# shellcheck shell=sh disable=SC2154,SC2034,SC2030,SC2031
 # Functions that remove the child cluster from a workstation: first the processes of its pods, then
 # k0s, then what both leave behind. The clean-up command of a RemoteMachine, guard.sh and join.sh
-# use them. The caller sets machine, the name of the Machine, and root, which is empty except in
-# tests. The code must not contain an apostrophe, because the clean-up command quotes it with them.
-export LC_ALL=C PATH="$PATH:/usr/local/bin:/usr/sbin:/sbin"
-# record has the scripts, and the state of the host before the join. It exists while the host is lent.
-record=$root/var/lib/5spot-host units=$root/etc/systemd/system
-
-# limit SECONDS COMMAND... runs a command with a timeout, because k0smotron waits for it and has few
-# workers.
-limit() {
-  if command -v timeout >/dev/null; then timeout "$@"; else shift && "$@"; fi
-}
-
-# system PROGRAM ARGUMENT... runs a program of the host for at most 100 s; systemd kills a service
-# that has not stopped after 90 s. It returns 127 if the host does not have the program.
-system() (
-  name=$1 IFS=:
-  shift
-  for directory in $PATH; do
-    [ ! -x "$root$directory/$name" ] || {
-      limit 100 "$root$directory/$name" "$@"
-      return
-    }
-  done
-  return 127
-)
-
-# recorded KEY prints the values of a key in the data of the join.
-recorded() { sed -n "s/^$1 //p" "$record/data" 2>/dev/null; }
-
-# read_unit reads the options of k0s from its service of systemd or OpenRC, or from the copy that an
-# interrupted clean-up has left. It fails if there is neither.
-read_unit() {
-  owner="" k0s=k0s reset_flags="" cgroup_root="" data_dir=/var/lib/k0s kubelet_dir="" unit=$units/k0sworker.service
-  [ -e "$unit" ] || unit=$root/etc/init.d/k0sworker
-  words=$(cat "$unit" 2>/dev/null || cat "$record/unit" 2>/dev/null) || return 1
-  set -f
-  for word in $(printf %s "$words" | tr -d \"); do
-    case $word in
-      ExecStart=*) k0s=${word#ExecStart=} ;;
-      Environment=*_PROXY=* | Environment=*_proxy=*) export "${word#*=}" ;;
-      --data-dir=/?*) data_dir=${word#*=} reset_flags="$reset_flags $word" ;;
-      --kubelet-root-dir=/?*) kubelet_dir=${word#*=} reset_flags="$reset_flags $word" ;;
-      --labels=*k0smotron.io/machine-name=*) owner=${word#*k0smotron.io/machine-name=} owner=${owner%%,*} ;;
-      *--cgroup-root=*) cgroup_root=${word##*--cgroup-root=} cgroup_root=${cgroup_root%%\\*} ;;
-    esac
-  done
-  set +f
-  kubelet_dir=$root${kubelet_dir:-$data_dir/kubelet} data_dir=$root$data_dir
-  sandboxes=$data_dir/containerd/io.containerd.metadata.v1.bolt/meta.db
-  [ -n "$cgroup_root" ] || cgroup_root=$(profile | sed -n "s/^cgroupRoot: //p")
-  cgroup_root=${cgroup_root#/} cgroup_root=${cgroup_root%/}
-}
-
-# profile prints the configuration that k0s has written for the kubelet from its worker profile.
-profile() { cat "$root/run/k0s/kubelet/config.yaml" || cat "$data_dir/kubelet-config.yaml"; } 2>/dev/null
-
-# owner_has_kubernetes reports whether another Kubernetes is installed directly on the host. It uses
-# the same names for cgroups, firewall rules and directories.
-owner_has_kubernetes() {
-  for service in kubelet k3s k3s-agent rke2-server rke2-agent snap.k8s.kubelet snap.microk8s.daemon-kubelite; do
-    for prefix in etc lib usr/lib usr/local/lib; do
-      [ ! -e "$root/$prefix/systemd/system/$service.service" ] || return 0
-    done
-  done
-  owner_has_k0s_controller
-}
-
-owner_has_k0s_controller() { [ -e "$units/k0scontroller.service" ] || [ -e "$root/var/lib/k0s/pki/ca.key" ]; }
-
-# each_pod_cgroup FUNCTION calls a function for the cgroups of the pods of the child cluster, as the
-# cgroupfs and the systemd driver name them. Cgroups with these names elsewhere belong to clusters of
-# the owner, for example kind. On cgroup v1, each controller has its own hierarchy.
-each_pod_cgroup() {
-  top=$root/sys/fs/cgroup slices="" stem=""
-  [ -e "$top/cgroup.controllers" ] || top="$top/*"
-  for part in $(printf %s "$cgroup_root" | tr /- " _") kubepods; do
-    slices=$slices/$stem$part.slice stem=$stem$part-
-  done
-  for pods in $top/"$cgroup_root"/kubepods $top"$slices"; do
-    [ -d "$pods" ] || continue
-    if [ -n "$cgroup_root" ] || ! owner_has_kubernetes; then "$1" "$pods"; else each_own_pod "$1"; fi
-  done
-}
-
-# each_own_pod selects pods by their UIDs in a cgroup that another kubelet may share.
-each_own_pod() {
-  for pod in "$kubelet_dir"/pods/*; do
-    [ -d "$pod" ] || continue
-    find "$pods" -maxdepth 2 -name "*pod$(printf %s "${pod##*/}" | tr - "?")*" | while read -r group; do "$1" "$group"; done
-  done
-}
-
-# kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them several times,
-# because they can fork before they are killed. They need the processor to end, and would otherwise
-# wait behind the container runtime. A weight within the slice of 5-Spot does not affect the owner.
-kill_cgroup() {
-  if [ "$cgroup_root" = kubepods.slice ] || [ "$cgroup_root" = 5spot.slice ]; then
-    [ ! -e "$1/cpu.weight" ] || echo 10000 >"$1/cpu.weight"
-    [ ! -e "$1/cpu.shares" ] || echo 262144 >"$1/cpu.shares"
-  fi
-  [ ! -e "$1/cgroup.kill" ] || { echo 1 >"$1/cgroup.kill" && return; }
-  for _ in 1 2 3 4 5; do
-    pids=$(find "$1" -name cgroup.procs -exec cat {} + | grep -vx 0)
-    [ -n "$pids" ] || return 0
-    # shellcheck disable=SC2086 # one argument for each process
-    kill -9 $pids
-  done 2>/dev/null
-}
-
-# kill_shims kills the container shims of k0s. Other runtimes on the host use another socket, and
-# the shims of a k0s in a container of the owner have a second PID there.
-kill_shims() {
-  ! owner_has_k0s_controller || return 0
-  for process in "$root"/proc/[0-9]*; do
-    comm=
-    IFS= read -r comm <"$process/comm"
-    [ "$comm" = containerd-shim ] || continue
-    ! grep -q "^NSpid:.*[0-9][[:blank:]][0-9]" "$process/status" || continue
-    case $(tr "\000" " " <"$process/cmdline") in *" /run/k0s/"*) kill -9 "${process##*/}" ;; esac
-  done 2>/dev/null
-}
-
-stop_k0s() {
-  system systemctl stop k0sworker || [ ! -e "$unit" ] || limit 100 "$k0s" stop
-  each_pod_cgroup kill_cgroup
-  kill_shims
-}
+# use them. See common.sh for the rules of quoting.
+#
+# The record has files.sh, network.sh and units.sh of the version that the host has joined with. So
+# the functions by which these files and this one call each other keep their names.
 
 # in_sandboxes PATTERN prints the matches in the database of containerd.
 in_sandboxes() { tr "\000" "\n" <"$sandboxes" | grep -aoE "$1" | sort -u; } 2>/dev/null
@@ -136,82 +13,150 @@ in_sandboxes() { tr "\000" "\n" <"$sandboxes" | grep -aoE "$1" | sort -u; } 2>/d
 uninstall_agent() {
   agent=$root/usr/local/bin/5spot-reclaim-agent
   for _ in 1 2 3; do
-    if [ ! -x "$agent" ] || limit 60 "$agent" uninstall; then return; fi
+    if [ ! -x "$agent" ] || limit 60 "$agent" uninstall; then
+      return
+    fi
   done
 }
 
-# forget_sandboxes removes the network namespaces of the pods, and the database in which containerd
-# lists them. If k0s reset finds a sandbox, it removes every network namespace of the host.
-forget_sandboxes() {
+# remove_pod_networks removes the network namespaces of pods that ran without a mount namespace. The
+# database also has text that the authors of pods have chosen, so those from before the join stay.
+remove_pod_networks() {
   for namespace in $(in_sandboxes "/run/netns/cni-[0-9a-z-]{1,36}"); do
-    # The database also has text that the authors of pods have chosen.
-    ! grep -qsxF "$namespace" "$record/paths" || continue
-    [ ! -e "$root$namespace" ] || system umount -l "$root$namespace"
-    rm -f "$root$namespace"
+    if [ -e "$root$namespace" ] && ! grep -qsxF "$namespace" "$record/paths"; then
+      system umount -l "$root$namespace"
+      rm -f "$root$namespace"
+    fi
   done
-  rm -f "$sandboxes"
 }
 
-# reset_k0s fails if k0s is still installed. k0s reset deletes users such as etcd, although a worker
-# creates none, so it gets a userdel that does nothing. It would also uninstall a controller that the
-# owner has installed since the join.
+# mounts_in_k0s prints the mounts through which k0s reset would delete, the innermost first. The data
+# directory itself can be a disk for k0s.
+mounts_in_k0s() {
+  for directory in "$data_dir" ${kubelet_option:+"$kubelet_dir"} "$root/run/k0s"; do
+    mounts_at "$directory"
+  done | grep -vxF "$(mount_name "$data_dir")" | sort -r
+}
+
+# unmount_volumes fails if a mount remains.
+unmount_volumes() {
+  mounts_in_k0s | sed "s/[\]/&0/g" | while IFS= read -r point; do
+    system umount -l "$(printf %b "$point")" 2>/dev/null
+  done
+  remaining=$(mounts_in_k0s | head -n 1)
+  if [ -n "$remaining" ]; then
+    printf "k0s is not reset, because that would delete the files in %s; unmount it\n" "$remaining" >&2
+    return 1
+  fi
+}
+
+# reset_path DIRECTORY prints the path that k0s reset deletes. That is the target of a symbolic link
+# only if the join has found no foreign files in it.
+reset_path() {
+  path=$(resolved "$1")
+  if ! grep -qsxF "directory ${path#"$root"}" "$record/data"; then
+    path=$1
+  fi
+  printf "%s\n" "${path#"$root"}"
+}
+
+# reset_k0s deletes the service and the directories of k0s, and fails if it is still installed.
 reset_k0s() {
   if owner_has_k0s_controller; then
+    # k0s reset would also uninstall the controller, which the owner has installed since the join.
     rm -f "$unit" "$units/multi-user.target.wants/k0sworker.service" "$data_dir/kubelet.conf" "$kubelet_dir"/pki/kubelet-client-*
     return
   fi
-  forget_sandboxes
-  [ -e "$unit" ] || command -v "$k0s" >/dev/null || return 0
+  unmount_volumes || return 1
+  if [ "$(recorded mounts)" != private ]; then
+    remove_pod_networks
+  fi
+  # If k0s reset finds a sandbox, it removes every network namespace of the host.
+  rm -f "$sandboxes"
+  if [ ! -e "$unit" ] && ! command -v "$k0s" >/dev/null; then
+    return 0
+  fi
+  set -- "--data-dir=$(reset_path "$data_dir")"
+  if [ -n "$kubelet_option" ]; then
+    set -- "$@" "--kubelet-root-dir=$(reset_path "$kubelet_dir")"
+  fi
+  # k0s reset deletes users such as etcd, although a worker creates none.
   stubs=$root/run/5spot-reset
-  mkdir -p "$stubs" && ln -sf /bin/true "$stubs/userdel" || return 1
-  # shellcheck disable=SC2086 # one argument for each flag
-  limit 180 env PATH="$stubs:$PATH" "$k0s" reset $reset_flags
+  mkdir -p "$stubs"
+  ln -sf /bin/true "$stubs/userdel" || return 1
+  limit 180 env PATH="$stubs:$PATH" "$k0s" reset "$@"
   rm -rf "$stubs"
   [ ! -e "$unit" ] && [ ! -e "$data_dir/kubelet.conf" ]
 }
 
+has_record() { [ "$(recorded machine)" = "$machine" ]; }
+
+# shellcheck source=/dev/null
+load_record() { . "$record/files.sh" && . "$record/network.sh" && . "$record/units.sh"; }
+
 # begin_restore waits for another clean-up, and marks this one on the disk, so that guard.sh completes
 # it after a power cut. It fails if the other one has left nothing to do.
 begin_restore() {
-  ! command -v flock >/dev/null || { exec 9<"$record" && limit 300 flock 9; } || exit 1
-  [ "$(recorded machine)" = "$machine" ] || return 1
+  if command -v flock >/dev/null; then
+    exec 9<"$record"
+    limit 300 flock 9 || exit 1
+  fi
+  has_record || return 1
   touch "$record/leaving"
-  [ ! -e "$unit" ] || cp "$unit" "$record/unit"
+  if [ -e "$unit" ]; then
+    cp "$unit" "$record/unit"
+  fi
   limit 5 sync "$record" "$record/leaving" "$record/unit" 2>/dev/null
-  # shellcheck source=/dev/null
-  . "$record/files.sh" && . "$record/network.sh" && . "$record/units.sh"
+  load_record
+}
+
+# restore_host removes what the record shows to be new. The settings of the network come before the
+# firewall, whose rules keep the LAN from 127.0.0.1 while route_localnet is set.
+restore_host() {
+  begin_restore || return 0
+  end_idle
+  if $installed; then
+    stop_k0s
+  fi
+  uninstall_agent
+  remove_token
+  if $installed; then
+    remove_pod_files
+    restore_network
+    restore_firewall
+    reset_k0s || return 1
+  fi
+  remove_units
+  restore_files
+  remove_guard
 }
 
 # clean_up restores the host to its state before it joined, and fails if k0s remains. It removes only
 # a k0s that was installed for this Machine: the owner can have a k0s worker, and several Machines
 # can have the same address. A host that joined under an earlier version has no record.
 clean_up() (
-  installed=true lent_as=$(recorded machine)
-  read_unit && [ -n "$words" ] || installed=false owner=${lent_as:-$machine}
+  installed=true
+  if ! read_unit || [ -z "$words" ]; then
+    installed=false owner=$(recorded machine) owner=${owner:-$machine}
+  fi
   if [ "$owner" != "$machine" ]; then
     echo "k0s on this host belongs to ${owner:-its owner}, not to Machine $machine: it is not removed" >&2
-    # shellcheck source=/dev/null
-    [ "$lent_as" != "$machine" ] || { . "$record/units.sh" && remove_units && remove_guard; }
+    if has_record && load_record; then
+      remove_units
+      remove_guard
+    fi
     return 0
   fi
-  ! $installed || each_pod_cgroup kill_cgroup
-  [ "$lent_as" = "$machine" ] || lent_as=
-  [ -z "$lent_as" ] || begin_restore || return 0
-  [ -z "$lent_as" ] || end_idle
-  ! $installed || stop_k0s
-  uninstall_agent
-  [ -z "$lent_as" ] || remove_token
   if $installed; then
-    [ -z "$lent_as" ] || {
-      remove_pod_files
-      restore_firewall
-    }
-    reset_k0s || return 1
-    [ -z "$lent_as" ] || restore_network
+    each_pod_cgroup kill_cgroup
   fi
-  [ -z "$lent_as" ] || {
-    remove_units
-    restore_files
-    remove_guard
-  }
+  if has_record; then
+    restore_host
+  elif $installed; then
+    stop_k0s
+    uninstall_agent
+    reset_k0s
+  else
+    uninstall_agent
+  fi
 ) </dev/null

@@ -85,6 +85,15 @@ func TestCleanUp_KillsThePodsThenStopsThenResets(t *testing.T) {
 	})
 }
 
+// sshd gives the command to the login shell. fish has escapes between apostrophes.
+func TestCleanUpCommands_MeanTheSameInEveryLoginShell(t *testing.T) {
+	t.Parallel()
+	command := CleanUpCommands("ws-1")[0]
+	require.Equal(t, 2, strings.Count(command, "'"))
+	require.NotContains(t, command, `\\`)
+	require.NotContains(t, command, `\'`)
+}
+
 func TestCleanUp_FindsPodsBelowCgroupRootOfProfile(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {

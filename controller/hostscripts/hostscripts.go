@@ -35,6 +35,8 @@ const (
 	CgroupFlags = "$(cat " + directory + "/cgroup-flags)"
 	// ReservedMemory is Join.MemoryReserve as a quantity.
 	ReservedMemory = "$(cat " + directory + "/reserved-memory)"
+	// DiskFlags make the kubelet evict pods before they use more than half of the free disk space.
+	DiskFlags = "$(cat " + directory + "/disk-flags)"
 )
 
 //go:embed *.sh
@@ -57,6 +59,17 @@ type Join struct {
 	MemoryReserve string
 	// StandardKubeletDirectory means that the kubelet uses /var/lib/kubelet, like k3s and kubeadm.
 	StandardKubeletDirectory bool
+	// Isolation is spec.hostIsolation.
+	Isolation string
+	// ExternalRuntime means that k0s uses a container runtime of the host.
+	ExternalRuntime bool
+	// Program is the path of k0s.
+	Program string
+	// Directories are those that k0s reset deletes, the data directory first. The host refuses to join
+	// if they have foreign files.
+	Directories []string
+	// KubeletPort is a number. The host refuses to join if that port is in use.
+	KubeletPort string
 }
 
 // File is a file to write on the host before any command runs.
@@ -68,8 +81,8 @@ type File struct {
 func JoinFiles(join Join) []File {
 	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
-	var files []File
-	for _, name := range []string{"clean.sh", "files.sh", "network.sh", "units.sh", "guard.sh", "prepare.sh", "join.sh"} {
+	files := []File{{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode}}
+	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "prepare.sh", "join.sh"} {
 		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
 	return append(files, File{Path: directory + "/data", Content: data(join, config), Permissions: mode})
@@ -95,6 +108,13 @@ func data(join Join, config reclaim.Config) string {
 	write("uploaded", join.Uploaded...)
 	write("created", join.Created...)
 	write("reserve", join.MemoryReserve)
+	write("isolation", join.Isolation)
+	write("program", join.Program)
+	write("k0s-directory", join.Directories...)
+	write("port", join.KubeletPort)
+	if join.ExternalRuntime {
+		write("runtime", "external")
+	}
 	if join.Idle {
 		write("priority", "idle")
 	}
@@ -111,18 +131,21 @@ func data(join Join, config reclaim.Config) string {
 func CleanUpCommands(machine string) []string {
 	// The token is still there if an upload has failed, so that JoinCommand has not run.
 	const rest = `clean_up
-read_unit || [ -d "$record" ] || rm -rf "$root/etc/k0s.token" "$root` + directory + `"`
-	return []string{"sh -c 'machine=$1 root=${2-}\n" + code("clean.sh") + rest + "' 5spot-clean-up " + machine}
+if ! read_unit && [ ! -d "$record" ]; then rm -rf "$root/etc/k0s.token" "$root` + directory + `"; fi`
+	return []string{"sh -c 'machine=$1 root=${2-}\n" + cleanUpCode() + rest + "' 5spot-clean-up " + machine}
 }
 
-// code returns a script without comments, because k0smotron logs the whole command at each use, and
-// the files are stored twice for each Machine.
+// cleanUpCode returns clean.sh with all that it needs.
+func cleanUpCode() string { return code("common.sh") + code("pods.sh") + code("clean.sh") }
+
+// code returns a script without comments and indentation, because k0smotron logs the whole command
+// at each use, and the files are stored twice for each Machine.
 func code(name string) string {
 	script, _ := scripts.ReadFile(name) // embedded
 	var b strings.Builder
 	for line := range strings.Lines(string(script)) {
 		if text := strings.TrimSpace(line); text != "" && !strings.HasPrefix(text, "#") {
-			b.WriteString(line)
+			b.WriteString(text + "\n")
 		}
 	}
 	return b.String()

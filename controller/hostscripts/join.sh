@@ -4,7 +4,7 @@
 # k0smotron tries again later.
 #   75  a program of spec.killIfCommands runs
 #   76  /etc/5spot/keep exists
-#   77  the host could not be checked or prepared
+#   77  the host could not be checked or prepared, or runs on battery
 # Usage: join.sh [ROOT]. ROOT replaces / in tests. The file "data" in the same directory has one
 # value per line, after a key.
 # shellcheck source-path=SCRIPTDIR
@@ -181,17 +181,26 @@ fi
 . "$here/files.sh"
 . "$here/network.sh"
 . "$here/units.sh"
+. "$here/isolation.sh"
 . "$here/prepare.sh"
 trap withdraw EXIT
 for tool in sed tr readlink timeout awk grep xargs find; do
-  command -v $tool >/dev/null || refuse $UNCHECKED "the program $tool is missing"
+  if ! command -v $tool >/dev/null; then
+    refuse $UNCHECKED "the program $tool is missing"
+  fi
 done
 machine=$(values machine)
-[ -n "$machine" ] || refuse $UNCHECKED "$here/data cannot be read"
+if [ -z "$machine" ]; then
+  refuse $UNCHECKED "$here/data cannot be read"
+fi
 reset_left_over
-[ ! -e "$root/etc/5spot/keep" ] || refuse $KEPT "/etc/5spot/keep exists; remove it to lend the machine again"
-[ -w "$root/etc" ] || refuse $UNCHECKED "/etc cannot be written"
-[ -r "$root/proc/1/comm" ] || refuse $UNCHECKED "the processes in /proc cannot be read"
+if [ -e "$root/etc/5spot/keep" ]; then
+  refuse $KEPT "/etc/5spot/keep exists; remove it to lend the machine again"
+elif [ ! -w "$root/etc" ]; then
+  refuse $UNCHECKED "/etc cannot be written"
+elif [ ! -r "$root/proc/1/comm" ]; then
+  refuse $UNCHECKED "the processes in /proc cannot be read"
+fi
 # The check runs in its own process, because reading the arguments of a process can block.
 timeout -s KILL 60 sh "$0" "$root" check-programs </dev/null
 status=$?

@@ -24,6 +24,9 @@ func (h host) joinAs(t *testing.T, join Join) (status int, output string) {
 	for _, path := range slices.Concat([]string{join.Token}, join.Files, join.Uploaded) {
 		h.write(t, path, "of the new Machine")
 	}
+	if h.has("token") {
+		h.write(t, join.Token, h.read(t, "token"))
+	}
 	for _, file := range JoinFiles(join) {
 		h.write(t, file.Path, file.Content)
 	}

@@ -14,21 +14,36 @@ ROUTER_SETTINGS='net/ipv4/conf/all/forwarding=1 net/ipv4/conf/default/forwarding
   net/bridge/bridge-nf-call-iptables=1 net/bridge/bridge-nf-call-ip6tables=1'
 
 record_network() {
+  ls "$root/sys/module" >"$record/modules"
+  # k0s loads this module in any case, and its settings do not exist before.
+  system modprobe nf_conntrack
   for setting in $KERNEL_SETTINGS $NETWORK_SETTINGS $ROUTER_SETTINGS; do
     grep -sH . "$root/proc/sys/${setting%=*}"
   done >"$record/settings"
   grep -lsx 1 "$root"/proc/sys/net/ipv?/conf/*/forwarding >"$record/forwarding"
   ls "$root/sys/class/net" >"$record/links"
-  ls "$root/sys/module" >"$record/modules"
   list_nftables >"$record/nftables" || rm "$record/nftables"
   system ip route show >"$record/routes" || rm "$record/routes"
+  for version in 4 6; do
+    system ip -$version rule show >"$record/rules$version" || rm "$record/rules$version"
+  done
 } 2>/dev/null
+
+# was_on SETTING reports whether a setting was 1 before the join.
+was_on() { grep -qxF "$root/proc/sys/$1:1" "$record/settings"; }
+
+# is_listening PORT reports whether a program listens on a TCP port.
+is_listening() { grep -qsE ":$(printf %04X "$1") 0+:0000 0A " "$root/proc/net/tcp" "$root/proc/net/tcp6"; }
 
 # bundled PROGRAM ARGUMENT... runs a program that k0s has brought, or else that of the host.
 bundled() (
   name=$1
   shift
-  if [ -x "$data_dir/bin/$name" ]; then limit 30 "$data_dir/bin/$name" "$@"; else system "$name" "$@"; fi
+  if [ -x "$data_dir/bin/$name" ]; then
+    limit 30 "$data_dir/bin/$name" "$@"
+  else
+    system "$name" "$@"
+  fi
 )
 
 # undo_rules turns the output of iptables-save into input for iptables-restore --noflush that removes
@@ -60,13 +75,18 @@ undo_rules() {
 
 # restore_firewall runs before k0s reset, which deletes the iptables programs of k0s.
 restore_firewall() {
+  remove_own_rules
   for tables in xtables-nft-multi xtables-legacy-multi; do
     for family in iptables ip6tables; do
       undo=$(bundled $tables $family-save 2>/dev/null | undo_rules)
-      [ -z "$undo" ] || printf '%s\n' "$undo" | bundled $tables $family-restore --wait --noflush
+      if [ -n "$undo" ]; then
+        printf '%s\n' "$undo" | bundled $tables $family-restore --wait --noflush
+      fi
     done
   done
-  ! owner_has_kubernetes || return 0
+  if owner_has_kubernetes; then
+    return
+  fi
   system ipset list -name | grep -E '^(inet6:)?(KUBE-|kube-router-|cali[46]0)' | while read -r name; do
     system ipset destroy "$name"
   done
@@ -80,6 +100,19 @@ restore_firewall() {
     system nft delete $object
   done
 }
+
+# bridge_rule PROGRAM ACTION checks, appends or deletes the rule that lets frames cross the owner's
+# bridges. k0s makes iptables see them, and the policy of Docker or ufw would drop them.
+bridge_rule() {
+  system "$1" --wait "$2" FORWARD ! -i kube-bridge -m physdev --physdev-is-bridged -m comment --comment 5spot -j ACCEPT
+}
+
+# remove_own_rules removes what protect.sh has added to the firewall.
+remove_own_rules() {
+  system nft delete table inet fivespot
+  bridge_rule iptables -D
+  bridge_rule ip6tables -D
+} 2>/dev/null
 
 # list_nftables prints the chains and then the tables for IPv4 and IPv6, as arguments for nft.
 list_nftables() {
@@ -102,39 +135,75 @@ restore_settings() {
     name=${setting%=*} file=$root/proc/sys/${setting%=*}
     case $configured in *"${name#*/*/}"*) continue ;; esac
     before=$(sed -n "s|^$file:||p" "$record/settings")
-    [ "${before:-${setting#*=}}" = "${setting#*=}" ] || ! grep -qsx "${setting#*=}" "$file" || echo "$before" >"$file"
+    if [ -n "$before" ] && [ "$before" != "${setting#*=}" ]; then
+      replace_setting "$file" "${setting#*=}" "$before"
+    fi
   done
 }
 
-# remove_links removes the cluster's network interfaces, and reports whether there are no other new
-# ones. The kernel removes those of pods together with their namespaces.
+# replace_setting FILE OLD NEW changes a setting only if it has the old value.
+replace_setting() {
+  if grep -qsx "$2" "$1"; then
+    echo "$3" >"$1"
+  fi
+}
+
+# remove_links removes the cluster's network interfaces, and sets new_bridge if the owner has a new
+# bridge. The kernel removes the interfaces of pods together with their namespaces.
 remove_links() {
-  only_clusters=true
+  new_bridge=false
   for link in "$root"/sys/class/net/*; do
-    { [ -e "$link" ] && is_new links "${link##*/}"; } || continue
+    if ! is_new links "${link##*/}"; then
+      continue
+    fi
     case ${link##*/}:$(cat "$link/type" 2>/dev/null) in # 768 and 769 are IP-in-IP tunnels
       kube-bridge:* | kube-dummy-if:* | kube-ipvs0:* | *.calico:* | tun-???????????:76[89]) system ip link delete "${link##*/}" ;;
-      veth* | cali* | tunl0:*) ;;
-      *) only_clusters=false ;;
+      *) if [ -d "$link/bridge" ]; then new_bridge=true; fi ;;
     esac
   done
-  $only_clusters
 }
 
-# restore_network leaves forwarding on if the owner has a new interface: Docker, libvirt or a VPN that
-# was started after the join relies on it.
-# shellcheck disable=SC2086 # lists of settings, and the words of a route
-restore_network() {
-  ! owner_has_kubernetes || return 0
-  restore_settings $KERNEL_SETTINGS $NETWORK_SETTINGS
-  system ip route show | grep -E ' proto (17|mrouted|80)( |$)' | while IFS= read -r route; do # kube-router and Calico
-    ! is_new routes "$route" || system ip route delete $route
+# remove_routes removes the new routes and routing rules of kube-router and Calico.
+# shellcheck disable=SC2086 # the words of a route or rule
+remove_routes() {
+  system ip route show | grep -E ' proto (17|mrouted|80)( |$)' | while IFS= read -r route; do
+    if is_new routes "$route"; then
+      system ip route delete $route
+    fi
   done
-  remove_links || return 0
+  for version in 4 6; do
+    system ip -$version rule show 2>/dev/null | grep -E ' lookup (77|kube-router) *$' | while IFS= read -r rule; do
+      if is_new rules$version "$rule"; then
+        system ip -$version rule delete priority "${rule%%:*}" ${rule#*:}
+      fi
+    done
+  done
+}
+
+# shellcheck disable=SC2086 # a list of settings
+restore_forwarding() {
   restore_settings $ROUTER_SETTINGS
-  while IFS= read -r file; do # the setting for all interfaces has overwritten that of each
-    case $file in */all/*) ;; *) ! grep -qsx 0 "$file" || echo 1 >"$file" ;; esac
-  done <"$record/forwarding"
+  # The setting for all interfaces has overwritten that of each.
+  grep -v /all/ "$record/forwarding" | while IFS= read -r file; do replace_setting "$file" 0 1; done
+  grep -s . "$record/advertisements" | while IFS= read -r file; do replace_setting "$file" 2 1; done
   # modprobe -r would also unload the module bridge, which deletes the bridges of the owner.
-  ! is_new modules br_netfilter || system rmmod br_netfilter 2>/dev/null
+  if is_new modules br_netfilter; then
+    system rmmod br_netfilter 2>/dev/null
+  fi
+}
+
+# restore_network leaves forwarding on if the owner has a new bridge: Docker, Podman or libvirt, if
+# started after the join, relies on it.
+# shellcheck disable=SC2086 # lists of settings
+restore_network() {
+  stop_protection
+  if owner_has_kubernetes; then
+    return
+  fi
+  restore_settings $KERNEL_SETTINGS $NETWORK_SETTINGS
+  remove_routes
+  remove_links
+  if ! $new_bridge; then
+    restore_forwarding
+  fi
 }

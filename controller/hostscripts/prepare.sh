@@ -1,12 +1,14 @@
 # shellcheck shell=sh disable=SC2154
-# The functions of join.sh that change the host.
+# The functions of join.sh that check whether a join could harm the host, and that change it.
 
 # withdraw removes what k0smotron has uploaded for a join that is refused. It uploads all of it again
 # for the next attempt.
 withdraw() {
   token=$(values token)
   uploads=$(values uploaded | list_uploads "$token")
-  [ -z "$token" ] || rm -f "$root$token"
+  if [ -n "$token" ]; then
+    rm -f "$root$token"
+  fi
   printf '%s\n' "$uploads" | remove_uploads
   rm -rf "$root/run/5spot-join"
 } 2>/dev/null
@@ -14,19 +16,26 @@ withdraw() {
 # reset_left_over removes what an earlier Machine with this name, or an earlier attempt, has installed.
 # k0smotron has already written the new files, and the clean-up would delete them.
 reset_left_over() {
-  { read_unit && [ "$owner" = "$machine" ]; } || [ "$(recorded machine)" = "$machine" ] || return 0
+  read_unit
+  if [ "$owner" != "$machine" ] && ! has_record; then
+    return
+  fi
   say "Removing what is still installed for an earlier Machine"
   new_files=$(values token && values file && values uploaded)
   printf '%s\n' "$new_files" | copy_files "$root" "$here/kept"
-  clean_up || refuse "$UNCHECKED" "k0s is still installed for an earlier Machine, because k0s reset failed"
+  if ! clean_up; then
+    refuse "$UNCHECKED" "k0s is still installed for an earlier Machine, because k0s reset failed or a volume cannot be unmounted"
+  fi
   printf '%s\n' "$new_files" | copy_files "$here/kept" "$root"
   rm -rf "$here/kept"
 }
 
-# reserved_memory prints the memory that pods cannot use. It fails if less than 256 MiB remain, with
-# which the kubelet starts no pod or does not start at all.
+# reserved_memory prints the memory that pods cannot use. The default covers what is in use, plus a
+# sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
+# not start at all.
 reserved_memory() {
   awk -v wanted="$(values reserve)" '$1 == "MemTotal:" { total = $2 }
+    $1 == "MemAvailable:" { used = total - $2 + total / 16 }
     END {
       size["Mi"] = 1024; size["Gi"] = 1024 * 1024; size["M"] = 1e6 / 1024; size["G"] = 1e9 / 1024; size["%"] = total / 100
       number = unit = wanted
@@ -36,56 +45,152 @@ reserved_memory() {
       if (wanted == "") {
         reserve = (total / 4 > 4 * size["Gi"]) ? total / 4 : 4 * size["Gi"]
         if (reserve > total * 0.75) reserve = total * 0.75
-      } else if (total - reserve < 256 * size["Mi"]) exit 1
+        if (reserve < used) reserve = used
+      }
+      if (total - reserve < 256 * size["Mi"]) exit 1
       printf "%dMi\n", reserve / 1024
     }' "$root/proc/meminfo"
 }
 
-# write_record copies the scripts to the disk, and records the state of the host. Without the name of
-# the Machine, which it writes last, a record is ignored.
-write_record() {
-  rm -rf "$record"
-  mkdir -p "$record" && chmod 700 "$record" || return 1
-  cp "$here/clean.sh" "$here/files.sh" "$here/network.sh" "$here/units.sh" "$here/guard.sh" "$record" || return 1
-  {
-    grep -E '^(token|created|reserve) ' "$here/data"
-    printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
-  } >"$record/data"
-  values uploaded | list_uploads "$(values token)" >"$record/uploads"
-  record_network
-  record_files && echo "machine $machine" >>"$record/data"
+# k0s_directories prints the directories that k0s reset will delete, without symbolic links.
+k0s_directories() {
+  values k0s-directory | while IFS= read -r path; do
+    path=$(resolved "$root$path")
+    printf '%s\n' "${path#"$root"}"
+  done
 }
 
-install_units() {
-  : >"$here/cgroup-flags"
-  [ -d "$root/run/systemd/system" ] || return 0
-  mkdir -p "$drop_ins" || return 1
-  [ -z "$(values priority)" ] || install_slice >"$here/cgroup-flags" || return 1
-  install_guard || return 1
-  limit 20 sync "$record"/* "$drop_ins"/* "$units"/*.slice "$units/5spot-guard.service" 2>/dev/null || true
+# foreign_file DIRECTORY prints a file in it that k0smotron has not uploaded. In the directories that
+# k0s and the kubelet have by default, what has the name of their own files is theirs.
+foreign_file() {
+  case $1 in
+    /var/lib/kubelet) return ;;
+    /var/lib/k0s) own='bin containerd images kubelet* pki worker-profile.yaml' ;;
+    *) own='' ;;
+  esac
+  top=$root$1
+  set --
+  set -f
+  for name in $own; do set -- "$@" -o -path "$top/$name"; done
+  set +f
+  find "$top" \( -name lost+found "$@" \) -prune -o ! -type d -print 2>/dev/null | while IFS= read -r file; do
+    if ! is_uploaded "$file"; then
+      printf '%s\n' "${file#"$root"}"
+      break
+    fi
+  done
+}
+
+# is_uploaded FILE reports whether it is one of the user's files, under any name.
+is_uploaded() {
+  values file | while IFS= read -r path; do resolved "$root$path"; done | grep -qxF "$1"
+}
+
+# on_battery reports whether the host discharges a battery of its own, and not that of a mouse.
+on_battery() {
+  if grep -qsx 1 "$root"/sys/class/power_supply/A*/online; then
+    return 1
+  fi
+  for supply in "$root"/sys/class/power_supply/*; do
+    if grep -qsx Discharging "$supply/status" && ! grep -qsx Device "$supply/scope"; then
+      return 0
+    fi
+  done
+  return 1
 }
 
 # worker_runs also finds a k0s worker that was started without a service.
 worker_runs() { [ -e "$root/run/k0s/status.sock" ] && [ -e "$root/var/lib/k0s/kubelet.conf" ]; }
 
-# prepare_host refuses a host with another k0s or kubelet whose data the clean-up would delete.
-prepare_host() {
+# check_host refuses if the cluster or its clean-up would take something from the owner.
+check_host() {
   if read_unit || [ -n "$(recorded machine)" ] || owner_has_k0s_controller || worker_runs; then
     refuse "$UNCHECKED" "it has a k0s of its owner or of another Machine; remove that one, or correct the address"
   fi
   if [ -n "$(values kubelet-directory)" ] && owner_has_kubernetes; then
     refuse "$UNCHECKED" "a Kubernetes of its owner uses /var/lib/kubelet; remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"
   fi
+  port=$(values port)
+  if [ -n "$port" ] && is_listening "$port"; then
+    refuse "$UNCHECKED" "a program uses the kubelet's port $port; stop it, or add --port to --kubelet-extra-args in spec.bootstrapSpec"
+  fi
+  foreign=$(k0s_directories | while IFS= read -r path; do foreign_file "$path"; done | head -n 1)
+  if [ -n "$foreign" ]; then
+    refuse "$UNCHECKED" "the clean-up would delete $foreign; move it, or give --data-dir and --kubelet-root-dir empty directories"
+  fi
+  if on_battery; then
+    refuse "$UNCHECKED" "it runs on battery"
+  fi
+}
+
+check_uploads() {
   missing=$(values file | while IFS= read -r file; do [ -e "$root$file" ] || printf '%s ' "$file"; done)
-  [ -z "$missing" ] || refuse "$UNCHECKED" "an earlier clean-up has just removed ${missing}and the next attempt uploads it again"
-  reserved_memory >"$here/reserved-memory" ||
+  if [ -n "$missing" ]; then
+    refuse "$UNCHECKED" "an earlier clean-up has just removed ${missing}and the next attempt uploads it again"
+  fi
+}
+
+reserve_memory() {
+  if reserved_memory >"$here/reserved-memory"; then
+    return
+  elif [ -n "$(values reserve)" ]; then
     refuse "$UNCHECKED" "spec.memoryReserve $(values reserve) leaves pods less than 256Mi of its memory; set a lower value"
-  write_record || {
+  fi
+  refuse "$UNCHECKED" "the programs that run on it leave pods less than 256Mi of its memory"
+}
+
+# write_record copies the scripts to the disk, and records the state of the host. Without the name of
+# the Machine, which it writes last, a record is ignored.
+write_record() {
+  rm -rf "$record"
+  mkdir -p "$record" || return 1
+  chmod 700 "$record" || return 1
+  for script in clean files network units guard protect; do
+    cp "$here/$script.sh" "$record" || return 1
+  done
+  {
+    grep -E '^(token|created|reserve|isolation|port) ' "$here/data"
+    printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
+    k0s_directories | sed 's/^/directory /'
+  } >"$record/data"
+  values uploaded | list_uploads "$(values token)" >"$record/uploads"
+  record_network
+  record_files || return 1
+  echo "machine $machine" >>"$record/data"
+}
+
+install_units() {
+  : >"$here/cgroup-flags"
+  if [ ! -d "$root/run/systemd/system" ]; then
+    return
+  fi
+  mkdir -p "$drop_ins" || return 1
+  if [ -n "$(values priority)" ]; then
+    install_slice >"$here/cgroup-flags" || return 1
+  fi
+  install_namespace || return 1
+  install_protection || return 1
+  install_guard || return 1
+  limit 20 sync "$record"/* "$drop_ins"/* "$units"/*.slice "$units"/5spot-*.service 2>/dev/null
+  return 0
+}
+
+prepare_host() {
+  check_host
+  check_uploads
+  reserve_memory
+  check_isolation
+  if ! write_record; then
     rm -rf "$record"
     refuse "$UNCHECKED" "$record cannot be written"
-  }
-  install_units || {
+  fi
+  if ! prepare_firewall; then
+    clean_up
+    refuse "$UNCHECKED" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or set Files"
+  fi
+  if ! install_units; then
     clean_up
     refuse "$UNCHECKED" "its units cannot be installed in $units"
-  }
+  fi
+  disk_flags >"$here/disk-flags"
 }

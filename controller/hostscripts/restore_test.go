@@ -24,7 +24,7 @@ func newWorkstation(t *testing.T, path string) *host {
 	h := newHost(t, path)
 	h.touch(t, "run/systemd/system/a", "etc/systemd/system/a", "var/lib/a", "var/log/a", "opt/a", "etc/passwd",
 		"sys/class/net/eth0", "sys/fs/cgroup/cgroup.controllers")
-	h.logged(t, "systemctl", "")
+	h.logged(t, "systemctl", `[ "$1" != --version ] || echo "systemd 257 (257.8-1)"`)
 	h.logged(t, "k0s", reset)
 	h.program(t, "userdel", "rm etc/passwd")
 	return &h
@@ -49,6 +49,11 @@ func (h host) lend(t *testing.T, join Join) {
 	t.Helper()
 	status, output := h.joinAs(t, join)
 	require.Zero(t, status, output)
+	h.install(t)
+}
+
+func (h host) install(t *testing.T) {
+	t.Helper()
 	flags := h.expand(t, "--hostname-override=ws-1 "+CgroupFlags+" --system-reserved=memory="+ReservedMemory)
 	h.write(t, unitPath, "ExecStart="+h.root+"/usr/local/bin/k0s worker --kubelet-extra-args="+
 		strings.ReplaceAll(flags, " ", `\x20`)+" --labels=k0smotron.io/machine-name=ws-1\n")
@@ -70,14 +75,11 @@ func (h host) tree(t *testing.T) map[string]string {
 	return tree
 }
 
-// runPods leaves what the kubelet, containerd and a network plugin leave.
+// runPods leaves what the kubelet and containerd leave outside their mount namespace.
 func (h host) runPods(t *testing.T) {
 	t.Helper()
-	h.touch(t, "run/netns/cni-pod", "var/lib/k0s/kubelet/pods/a-1/etc-hosts", "var/log/pods/default_a_a-1/0.log",
-		"var/log/containers/a-"+sandboxID+".log", "var/lib/cni/results/net-"+sandboxID+"-eth0", "var/lib/cni/networks/net/lock",
-		"var/lib/kubelet/device-plugins/checkpoint", "etc/k0s/containerd.toml", "opt/cni/bin/bridge", "var/lib/k0s/containerd/1/fs/bridge")
-	h.write(t, "etc/cni/net.d/10-calico.conflist", `{"name": "net"}`)
-	h.write(t, "var/lib/cni/networks/net/10.244.0.2", sandboxID+"\r\neth0")
+	h.touch(t, "var/lib/k0s/kubelet/pods/a-1/etc-hosts", "var/log/pods/default_a_a-1/0.log", "var/log/containers/a-"+sandboxID+".log",
+		"var/lib/kubelet/device-plugins/checkpoint", "etc/k0s/containerd.toml")
 	h.write(t, "proc/sys/kernel/panic", "10\n")
 	h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "1\n")
 }
@@ -93,7 +95,7 @@ func TestCleanUp_LeavesHostAsFound(t *testing.T) {
 		for range 2 { // the second join finds the first
 			h.lend(t, Join{Idle: true, Created: []string{"/usr/local/bin/k0s", "/opt/k0s"}})
 			require.True(t, h.has("etc/k0s.token"))
-			h.touch(t, "opt/k0s")
+			h.touch(t, "opt/k0s", "run/xtables.lock")
 			h.runPods(t)
 		}
 		h.cleanUp(t, "ws-1")
@@ -105,7 +107,7 @@ func TestCleanUp_KeepsWhatOwnerAddedMeanwhile(t *testing.T) {
 	long(t)
 	t.Parallel()
 	for _, owners := range [][]string{
-		{"sys/class/net/podman0", "run/netns/cni-podman", "opt/cni/bin/macvlan", "var/lib/cni/networks/net/10.244.0.3", "etc/5spot/keep"},
+		{"sys/class/net/podman0/bridge/stp_state", "run/netns/cni-pod", "opt/cni/bin/macvlan", "var/lib/cni/networks/net/10.244.0.3", "etc/5spot/keep"},
 		{"etc/systemd/system/k3s.service", "var/log/pods/default_b_b-2/0.log", "var/lib/kubelet/device-plugins/kubelet.sock", "opt/cni/bin/bridge"},
 		{"etc/systemd/system/k0scontroller.service", "var/lib/k0s/etcd/db"},
 	} {
@@ -134,6 +136,8 @@ func TestUploads_AreRemovedUnlessTheyAreTheOwners(t *testing.T) {
 	if len(born) < 10 && os.Getenv("CI") == "" {
 		t.Skip("the file system does not record when a file was created")
 	}
+	// uutils prints no fraction of a second for a precision.
+	h.program(t, "stat", `case $2 in %.*) echo 1 ;; *) PATH=${PATH#*:} exec stat "$@" ;; esac`)
 	join := Join{Uploaded: []string{"/etc/hostname", "/etc/new/secret", "/etc/edited"}}
 	h.lend(t, join)
 	h.write(t, "etc/edited", "by the owner")
@@ -175,4 +179,26 @@ COMMIT
 		require.Equal(t, "*nat\n-D OUTPUT -j KUBE-SERVICES\n-D"+hostPort+
 			"\n-F KUBE-SERVICES\n-F CNI-DN-pod\n-X KUBE-SERVICES\n-X CNI-DN-pod\nCOMMIT\n", h.read(t, "undone"))
 	})
+}
+
+func TestCleanUp_RestoresNetworkBeforeFirewallAndReset(t *testing.T) {
+	t.Parallel()
+	const loopback, forwarding = "proc/sys/net/ipv4/conf/all/route_localnet", "proc/sys/net/ipv4/conf/all/forwarding"
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.write(t, loopback, "0\n")
+	h.write(t, forwarding, "0\n")
+	h.write(t, "rules", "100:\tfrom all lookup 77\n")
+	h.logged(t, "ip", `[ "$*" != "-4 rule show" ] || cat rules`)
+	h.lend(t, Join{})
+	h.write(t, loopback, "1\n")
+	h.write(t, forwarding, "1\n")
+	h.write(t, "rules", h.read(t, "rules")+"32765:\tfrom 10.244.0.0/24 lookup 77\n")
+	h.touch(t, "sys/class/net/dock0/type", "sys/class/net/wg0/type")
+	h.program(t, "xtables-nft-multi", "cp "+loopback+" seen")
+	h.program(t, "k0s", "exit 1")
+	h.cleanUp(t, "ws-1")
+	require.Equal(t, "0\n", h.read(t, "seen"))
+	require.Equal(t, "0\n", h.read(t, forwarding), "a dock or VPN does not need it")
+	require.Contains(t, h.read(t, "calls"), "ip -4 rule delete priority 32765 from 10.244.0.0/24 lookup 77\n")
+	require.NotContains(t, h.read(t, "calls"), "delete priority 100")
 }

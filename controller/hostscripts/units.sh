@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Functions for the units of systemd that a lent host has: the slice with the lowest priority, the
-# additions to the service of k0s, and the guard.
+# additions to the service of k0s, the protection and the guard.
 drop_ins=$units/k0sworker.service.d
 
 # install_slice creates the slice and prints the flags that put the kubelet and its pods into it.
@@ -9,7 +9,9 @@ drop_ins=$units/k0sworker.service.d
 # kubelet runs, so both names exist.
 install_slice() {
   slice=kubepods.slice
-  ! owner_has_kubernetes && [ ! -e "$units/$slice" ] && stop_slice $slice || slice=5spot.slice
+  if owner_has_kubernetes || [ -e "$units/$slice" ] || ! stop_slice $slice; then
+    slice=5spot.slice
+  fi
   echo "slice $slice" >>"$record/data"
   tee "$units/$slice" >"$units/$slice.slice" <<UNIT || return 1
 [Unit]
@@ -39,17 +41,17 @@ UNIT
 # systemd does not manage, such as hugetlb. On cgroup v1, systemd does not set cpu.idle.
 prepare_slice() {
   slice=$(recorded slice) top=$root/sys/fs/cgroup
-  [ -e "$drop_ins/10-5spot-priority.conf" ] || return 0
+  if [ ! -e "$drop_ins/10-5spot-priority.conf" ]; then
+    return
+  fi
   if [ -e "$top/cgroup.controllers" ]; then
     for controller in cpuset hugetlb; do echo +$controller >>"$top/cgroup.subtree_control"; done
   else
     for hierarchy in "$top"/*/; do mkdir -p "$hierarchy$slice" "$hierarchy$slice.slice"; done
     top=$top/cpu
   fi
-  for group in "$top/$slice" "$top/$slice.slice"; do
-    [ ! -e "$group/cpu.shares" ] || echo 2 >"$group/cpu.shares"
-    [ ! -e "$group/cpu.idle" ] || echo 1 >"$group/cpu.idle"
-  done
+  write_existing 2 "$top/$slice/cpu.shares" "$top/$slice.slice/cpu.shares"
+  write_existing 1 "$top/$slice/cpu.idle" "$top/$slice.slice/cpu.idle"
 } 2>/dev/null
 
 # end_idle gives the slice normal priority once its pods are killed. They need the processor to release
@@ -57,7 +59,9 @@ prepare_slice() {
 end_idle() {
   for slice in $(recorded slice); do
     for file in "$root/sys/fs/cgroup/$slice"*/cpu.idle "$root/sys/fs/cgroup/cpu/$slice"*/cpu.idle; do
-      [ ! -e "$file" ] || echo 0 >"$file"
+      if [ -e "$file" ]; then
+        echo 0 >"$file"
+      fi
     done
   done
 }
@@ -69,10 +73,38 @@ remove_cgroup() { find "$@" -depth -type d -exec rmdir {} + 2>/dev/null; }
 stop_slice() {
   top=$root/sys/fs/cgroup
   if [ -e "$top/cgroup.controllers" ]; then set -- "$top/$1"; else set -- "$top"/*/"$1"; fi
-  [ -z "$(find "$@" -name cgroup.procs -exec cat {} + 2>/dev/null)" ] || return 1
+  if [ -n "$(find "$@" -name cgroup.procs -exec cat {} + 2>/dev/null)" ]; then
+    return 1
+  fi
   system systemctl stop "${1##*/}" >&2 2>/dev/null
   remove_cgroup "$@" || true
 }
+
+# install_protection runs protect.sh before, beside and after k0s. k0s does not start without it. Pods
+# end with k0s: its next start has another mount namespace, and a shutdown would wait 90 s for them.
+install_protection() {
+  cat >"$drop_ins/10-5spot-protect.conf" <<UNIT || return 1
+[Unit]
+Requires=5spot-protect.service
+After=5spot-protect.service
+[Service]
+ExecStopPost=-/bin/sh $record/protect.sh kill-pods
+UNIT
+  cat >"$units/5spot-protect.service" <<UNIT
+[Unit]
+Description=Protects the networks and settings of this machine from the cluster of 5-Spot
+ConditionPathExists=!$record/leaving
+PartOf=k0sworker.service
+[Service]
+ExecStartPre=/bin/sh $record/protect.sh once
+ExecStart=/bin/sh $record/protect.sh repeat
+$(recorded slice | sed 's/^/Slice=/')
+SyslogIdentifier=5spot-protect
+TimeoutStopSec=5
+UNIT
+}
+
+stop_protection() { system systemctl stop 5spot-protect.service 2>/dev/null; }
 
 install_guard() {
   cat >"$drop_ins/10-5spot.conf" <<UNIT || return 1
@@ -97,19 +129,23 @@ UNIT
 }
 
 remove_units() {
-  [ "$owner" != "$machine" ] || ! $installed || each_pod_cgroup remove_cgroup
+  if [ "$owner" = "$machine" ] && $installed; then
+    each_pod_cgroup remove_cgroup
+  fi
   for slice in $(recorded slice); do
     stop_slice "$slice"
     stop_slice "$slice.slice"
     rm -f "$units/$slice" "$units/$slice.slice"
   done
-  rm -f "$drop_ins/10-5spot.conf" "$drop_ins/10-5spot-priority.conf"
+  rm -f "$drop_ins/10-5spot.conf" "$drop_ins"/10-5spot-*.conf "$units/5spot-protect.service"
 }
 
 # remove_guard is the last step of a clean-up. A guard that runs the clean-up itself ends afterwards.
 remove_guard() {
-  [ -n "${in_guard-}" ] || system systemctl stop 5spot-guard.service 2>/dev/null
+  if [ -z "${in_guard-}" ]; then
+    system systemctl stop 5spot-guard.service 2>/dev/null
+  fi
   rm -rf "$units/multi-user.target.wants/5spot-guard.service" "$units/5spot-guard.service" "$record/data" "$record"
   system systemctl daemon-reload
-  system systemctl reset-failed k0sworker.service 5spot-guard.service 2>/dev/null || true
+  system systemctl reset-failed k0sworker.service 5spot-guard.service 5spot-protect.service 2>/dev/null || true
 }

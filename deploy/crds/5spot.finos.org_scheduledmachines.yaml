@@ -179,6 +179,20 @@ spec:
                 - message: a timeout is a whole number with unit s, m or h, at most
                     24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
+              hostIsolation:
+                description: |-
+                  hostIsolation is what the cluster cannot reach on the host. Mounts (default): it has a mount
+                  namespace of its own, if the host supports that. Files: it also sees no home directories,
+                  sessions and removable disks, and leaves half of the free disk space. Full: pods on kube-router's
+                  network also do not reach the owner's VPN, containers, virtual machines and servers. None: it
+                  shares the mounts of the host. A host that cannot provide Files or Full refuses to join. It
+                  applies from the next join of a host that k0smotron reaches over SSH.
+                enum:
+                - None
+                - Mounts
+                - Files
+                - Full
+                type: string
               hostPriority:
                 description: |-
                   hostPriority is the priority of pods, kubelet and containerd for the host's processors and disks.
@@ -383,8 +397,8 @@ spec:
               memoryReserve:
                 description: |-
                   memoryReserve is the part of the host's memory that pods cannot use: a size such as 8Gi, or a
-                  percentage; 0% reserves nothing. Default: 25%, but at least 4Gi and at most 75%. It applies from
-                  the next join of a host that k0smotron reaches over SSH.
+                  percentage; 0% reserves nothing. Default: 25%, but at least 4Gi and at most 75%, and more if more
+                  is in use at the join. It applies from the next join of a host that k0smotron reaches over SSH.
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
@@ -1398,6 +1412,20 @@ spec:
                 - message: a timeout is a whole number with unit s, m or h, at most
                     24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
+              hostIsolation:
+                description: |-
+                  hostIsolation is what the cluster cannot reach on the host. Mounts (default): it has a mount
+                  namespace of its own, if the host supports that. Files: it also sees no home directories,
+                  sessions and removable disks, and leaves half of the free disk space. Full: pods on kube-router's
+                  network also do not reach the owner's VPN, containers, virtual machines and servers. None: it
+                  shares the mounts of the host. A host that cannot provide Files or Full refuses to join. It
+                  applies from the next join of a host that k0smotron reaches over SSH.
+                enum:
+                - None
+                - Mounts
+                - Files
+                - Full
+                type: string
               hostPriority:
                 description: |-
                   hostPriority is the priority of pods, kubelet and containerd for the host's processors and disks.
@@ -1602,8 +1630,8 @@ spec:
               memoryReserve:
                 description: |-
                   memoryReserve is the part of the host's memory that pods cannot use: a size such as 8Gi, or a
-                  percentage; 0% reserves nothing. Default: 25%, but at least 4Gi and at most 75%. It applies from
-                  the next join of a host that k0smotron reaches over SSH.
+                  percentage; 0% reserves nothing. Default: 25%, but at least 4Gi and at most 75%, and more if more
+                  is in use at the join. It applies from the next join of a host that k0smotron reaches over SSH.
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:

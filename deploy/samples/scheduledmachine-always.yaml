@@ -13,6 +13,7 @@ spec:
     hoursOfDay: ["0-23"]
   killIfCommands: [idea]
   returnAfter: 10m
+  hostIsolation: Full
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig

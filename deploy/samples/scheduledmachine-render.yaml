@@ -19,6 +19,7 @@ spec:
   nodeTaints:
     - {key: example.org/workload, value: render, effect: NoSchedule}
   nodeDrainTimeout: 30m
+  hostIsolation: Full
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig

@@ -27,6 +27,8 @@ spec:
   # schedule is open and the host allows it.
   afterReclaim: Return
   returnAfter: 12h
+  # Pods see no home directory and do not reach the owner's networks. The host needs nft for that.
+  hostIsolation: Full
   gracefulShutdownTimeout: 5m
   nodeDrainTimeout: 10m
   bootstrapSpec:

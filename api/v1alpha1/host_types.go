@@ -1,0 +1,32 @@
+package v1alpha1
+
+// HostPriority is the priority of the cluster's processes on the host.
+// +kubebuilder:validation:Enum=Idle;Normal
+type HostPriority string
+
+// Values of spec.hostPriority.
+const (
+	// HostPriorityIdle gives the cluster only what the owner leaves unused.
+	HostPriorityIdle HostPriority = "Idle"
+	// HostPriorityNormal lets the cluster compete with the owner's programs.
+	HostPriorityNormal HostPriority = "Normal"
+)
+
+// HostIsolation is what the cluster cannot reach on the host.
+// +kubebuilder:validation:Enum=None;Mounts;Files;Full
+type HostIsolation string
+
+// Values of spec.hostIsolation. Each includes the one before it.
+const (
+	// HostIsolationNone lets the cluster share the mounts and CNI files of the host.
+	HostIsolationNone HostIsolation = "None"
+	// HostIsolationMounts gives the cluster a mount namespace of its own.
+	HostIsolationMounts HostIsolation = "Mounts"
+	// HostIsolationFiles hides home directories, sessions and removable disks.
+	HostIsolationFiles HostIsolation = "Files"
+	// HostIsolationFull keeps pods from the owner's networks.
+	HostIsolationFull HostIsolation = "Full"
+)
+
+// HidesFiles reports whether the value is Files or Full.
+func (i HostIsolation) HidesFiles() bool { return i == HostIsolationFiles || i == HostIsolationFull }

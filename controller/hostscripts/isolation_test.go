@@ -1,0 +1,141 @@
+package hostscripts
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const mountsPath = "etc/systemd/system/k0sworker.service.d/10-5spot-mounts.conf"
+
+func (h host) protect(t *testing.T, mode string) {
+	t.Helper()
+	status, output := h.sh(t, h.root+"/var/lib/5spot-host/protect.sh", mode, h.root)
+	require.Zero(t, status, output)
+}
+
+func TestIsolation_HidesOwnersDirectoriesButNotThoseOfK0s(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.touch(t, "var/home/ada/a", "root/a", "run/user/a", "data/bob/a", "srv/git/a")
+		require.NoError(t, os.Symlink("var/home", h.root+"/home"))
+		h.write(t, "etc/passwd", "git:x:999:9::/srv/git:\nada:x:1000:9::/home/ada:\nbob:x:1001:9::/data/bob:\nodd:x:1002:9::/var:\n")
+		h.lend(t, Join{Isolation: "Files", Directories: []string{"/home/k0s"}})
+		_, hidden, _ := strings.Cut(h.read(t, mountsPath), "PrivateTmp=yes\n")
+		require.Equal(t, `TemporaryFileSystem=/data/bob:ro
+TemporaryFileSystem=/media:ro
+TemporaryFileSystem=/root:ro
+TemporaryFileSystem=/run/media:ro
+TemporaryFileSystem=/run/user:ro
+TemporaryFileSystem=/var/home:ro
+BindPaths="/var/home/k0s"
+`, hidden)
+		require.DirExists(t, h.root+"/home/k0s")
+	})
+}
+
+func TestIsolation_IsReportedOrRefusedIfHostLacksIt(t *testing.T) {
+	long(t)
+	t.Parallel()
+	for name, test := range map[string]struct {
+		join            Join
+		program, script string
+		status          int
+		says            string
+	}{
+		"old systemd":        {Join{}, "systemctl", "echo systemd 237", 0, "no mount namespace of its own"},
+		"runtime":            {Join{ExternalRuntime: true}, "true", "", 0, "--cri-socket"},
+		"Files, old systemd": {Join{Isolation: "Files"}, "systemctl", "echo systemd 237", StatusUnchecked, "systemd 239"},
+		"Files, runtime":     {Join{Isolation: "Files", ExternalRuntime: true}, "true", "", StatusUnchecked, "--cri-socket"},
+		"Files, k0s in /tmp": {Join{Isolation: "Files", Program: "/tmp/k0s"}, "true", "", StatusUnchecked, "hides /tmp/k0s"},
+		"Full, no nft":       {Join{Isolation: "Full"}, "true", "", StatusUnchecked, "needs the program nft"},
+		"Full, nft fails":    {Join{Isolation: "Full"}, "nft", "exit 1", StatusUnchecked, "needs the program nft"},
+	} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.program(t, test.program, test.script)
+		status, output := h.joinAs(t, test.join)
+		require.Equal(t, test.status, status, "%s: %s", name, output)
+		require.Contains(t, output, test.says, name)
+		require.Equal(t, status == 0, h.has("var/lib/5spot-host"), name)
+		require.False(t, h.has(mountsPath), name)
+	}
+}
+
+func TestIsolation_DefaultHidesNothingAndCopiesCNIFiles(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		const private = "var/lib/5spot-host/private/"
+		h := newWorkstation(t, path)
+		h.touch(t, "home/a", "etc/cni/net.d/87-podman.conf")
+		h.write(t, "opt/cni/bin/bridge", "of the host")
+		h.lend(t, Join{})
+		require.Contains(t, h.read(t, mountsPath), "PrivateMounts=yes")
+		require.NotContains(t, h.read(t, mountsPath), "/home")
+		h.protect(t, "once")
+		require.Equal(t, "of the host", h.read(t, private+"opt/cni/bin/bridge"))
+
+		require.NoError(t, os.Remove(h.root+"/"+private+"etc/cni/net.d/87-podman.conf")) // like kube-router
+		h.protect(t, "once")
+		require.False(t, h.has(private+"etc/cni/net.d/87-podman.conf"))
+		h.touch(t, "opt/cni/bin/late")
+		h.protect(t, "once")
+		require.True(t, h.has(private+"opt/cni/bin/late"))
+	})
+}
+
+func TestProtect_OpensUplinkAndAPIServerButNoTunnel(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.sh(t, "-c", `echo "    server: https://api.example.org:6443" | gzip | base64 >"$0/token"`, h.root)
+		h.program(t, "getent", `[ "$2" = api.example.org ] && printf "10.8.0.1 STREAM api\n10.8.0.1 DGRAM\nfd00::1 STREAM\n"`)
+		h.program(t, "nft", `case $* in "-f "*) cat >loaded ;; esac`)
+		h.program(t, "ip", `case $* in *default) printf "default dev %s metric 1\n" tap0 wg0 wlan0 ;; esac`)
+		for link, kind := range map[string]string{"wlan0": "1\n", "tap0": "1\n", "wg0": "65534\n", "eth1": "1\n"} {
+			h.write(t, "sys/class/net/"+link+"/type", kind)
+		}
+		h.touch(t, "sys/class/net/tap0/tun_flags")
+		h.lend(t, Join{Isolation: "Full", KubeletPort: "10250"})
+		require.False(t, h.has("loaded"), "before k0s starts")
+		h.protect(t, "once")
+		require.Contains(t, h.read(t, "loaded"), `oifname "kube-bridge" accept
+oifname "wlan0" accept
+ip daddr 10.8.0.1 accept
+ip6 daddr fd00::1 accept
+meta`)
+	})
+}
+
+func TestProtect_KeepsSettingsOfOwner(t *testing.T) {
+	t.Parallel()
+	const oops, ipv6 = "proc/sys/kernel/panic_on_oops", "proc/sys/net/ipv6/conf/"
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.write(t, oops, "0\n")
+	h.write(t, ipv6+"eth0/accept_ra", "1\n")
+	h.write(t, "proc/sys/net/bridge/bridge-nf-call-ip6tables", "1\n")
+	h.logged(t, "iptables", `[ "$2" != -C ]`)
+	h.logged(t, "ip6tables", `[ "$2" != -C ]`)
+	h.lend(t, Join{})
+	h.write(t, oops, "1\n")
+	h.write(t, "proc/sys/kernel/panic", "10\n")
+	h.write(t, ipv6+"kube-bridge/accept_ra", "1\n")
+	h.protect(t, "once")
+	require.Equal(t, "0\n", h.read(t, oops))
+	require.Equal(t, "2\n1\n", h.read(t, ipv6+"eth0/accept_ra")+h.read(t, ipv6+"kube-bridge/accept_ra"))
+	require.Contains(t, h.read(t, "calls"), "iptables --wait -A FORWARD")
+	require.NotContains(t, h.read(t, "calls"), "ip6tables", "it has seen bridged frames before")
+	h.cleanUp(t, "ws-1")
+	require.Equal(t, "1\n", h.read(t, ipv6+"eth0/accept_ra"))
+	require.Contains(t, h.read(t, "calls"), "iptables --wait -D FORWARD")
+}
+
+func TestJoin_LeavesHalfOfFreeDiskSpace(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.program(t, "df", `[ "$2" = "$PWD/var/lib/" ] && printf "Filesystem\n/dev/sda 1048576000 1 209715200 1%% /\n"`)
+	h.lend(t, Join{Directories: []string{"/var/lib/k0s"}})
+	require.Contains(t, h.expand(t, DiskFlags), "--eviction-soft=nodefs.available<102400Mi ")
+}

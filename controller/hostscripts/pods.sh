@@ -1,0 +1,81 @@
+# shellcheck shell=sh disable=SC2154
+# Functions that end the processes of the child cluster. They delete nothing. See common.sh for the
+# rules of quoting.
+
+# each_pod_cgroup FUNCTION calls a function for the cgroups of the pods of the child cluster, as the
+# cgroupfs and the systemd driver name them. Cgroups with these names elsewhere belong to clusters of
+# the owner, for example kind. On cgroup v1, each controller has its own hierarchy.
+each_pod_cgroup() {
+  top=$root/sys/fs/cgroup slices="" stem=""
+  if [ ! -e "$top/cgroup.controllers" ]; then
+    top="$top/*"
+  fi
+  for part in $(printf %s "$cgroup_root" | tr /- " _") kubepods; do
+    slices=$slices/$stem$part.slice stem=$stem$part-
+  done
+  for pods in $top/"$cgroup_root"/kubepods $top"$slices"; do
+    if [ ! -d "$pods" ]; then
+      continue
+    elif [ -z "$cgroup_root" ] && owner_has_kubernetes; then
+      each_own_pod "$1"
+    else
+      "$1" "$pods"
+    fi
+  done
+}
+
+# each_own_pod selects pods by their UIDs in a cgroup that another kubelet may share.
+each_own_pod() {
+  for pod in "$kubelet_dir"/pods/*; do
+    if [ -d "$pod" ]; then
+      find "$pods" -maxdepth 2 -name "*pod$(printf %s "${pod##*/}" | tr - "?")*" | while read -r group; do
+        "$1" "$group"
+      done
+    fi
+  done
+}
+
+# kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them several times,
+# because they can fork before they are killed. They need the processor to end, and would otherwise
+# wait behind the container runtime. A weight within the slice of 5-Spot does not affect the owner.
+kill_cgroup() {
+  if [ "$cgroup_root" = kubepods.slice ] || [ "$cgroup_root" = 5spot.slice ]; then
+    write_existing 10000 "$1/cpu.weight"
+    write_existing 262144 "$1/cpu.shares"
+  fi
+  if [ -e "$1/cgroup.kill" ] && echo 1 >"$1/cgroup.kill"; then
+    return
+  fi
+  for _ in 1 2 3 4 5; do
+    pids=$(find "$1" -name cgroup.procs -exec cat {} + | grep -vx 0) || return 0
+    # shellcheck disable=SC2086 # one argument for each process
+    kill -9 $pids
+  done 2>/dev/null
+}
+
+# kill_shims kills the container shims of k0s. Other runtimes on the host use another socket, and
+# the shims of a k0s in a container of the owner have a second PID there.
+kill_shims() {
+  if owner_has_k0s_controller; then
+    return
+  fi
+  for process in "$root"/proc/[0-9]*; do
+    comm=
+    IFS= read -r comm <"$process/comm"
+    if [ "$comm" = containerd-shim ] && ! grep -q "^NSpid:.*[0-9][[:blank:]][0-9]" "$process/status"; then
+      case $(tr "\000" " " <"$process/cmdline") in *" /run/k0s/"*) kill -9 "${process##*/}" ;; esac
+    fi
+  done 2>/dev/null
+}
+
+kill_pods() {
+  each_pod_cgroup kill_cgroup
+  kill_shims
+}
+
+stop_k0s() {
+  if ! system systemctl stop k0sworker && [ -e "$unit" ]; then
+    limit 100 "$k0s" stop
+  fi
+  kill_pods
+}
