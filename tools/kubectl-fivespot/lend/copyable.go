@@ -23,9 +23,9 @@ func (m Model) copyable(hosts int) error {
 	return nil
 }
 
-// Warnings returns what is probably a mistake in the model.
-func (m Model) Warnings() (warnings []string) {
-	if flag := m.flagOfOneHost(); flag != "" && !m.stored() { // the manifest may be written for the new host
+// Warnings returns what is probably a mistake in a model for a number of hosts.
+func (m Model) Warnings(hosts int) (warnings []string) {
+	if flag := m.flagOfOneHost(); flag != "" && m.copyable(hosts) == nil { // the manifest may be written for the new host
 		warnings = append(warnings, "Warning: "+flag+" in spec.bootstrapSpec is copied unchanged.")
 	}
 	entries, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("killIfCommands")...)
