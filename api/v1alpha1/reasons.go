@@ -58,6 +58,8 @@ const (
 	ReasonProviderNotFound = "ProviderNotFound"
 	// ReasonProviderForbidden: the controller's role does not allow reading the provider.
 	ReasonProviderForbidden = "ProviderForbidden"
+	// ReasonProviderUnreadable: requests for the provider fail, and its last answer has ended.
+	ReasonProviderUnreadable = "ProviderUnreadable"
 	// ReasonProviderInvalid: the spec of a TimeBasedSpotSchedule or CapitalMarketsSchedule is invalid.
 	ReasonProviderInvalid = "ProviderInvalid"
 	// ReasonProviderNotReady: the provider has a condition Ready that is not True.

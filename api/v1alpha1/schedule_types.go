@@ -121,13 +121,17 @@ type DaysOfWeek []string
 type HoursOfDay []string
 
 // SpotScheduleStatus is the last answer of the object that spec.schedule refers to. While the object
-// gives none, the last one counts.
+// gives none, the last one counts, up to activeUntil.
 type SpotScheduleStatus struct {
 	// resolved is true if the object gave an answer.
 	Resolved bool `json:"resolved"`
 	// active is the last answer. It is unset until there is one.
 	// +optional
 	Active *bool `json:"active,omitempty"`
+	// activeUntil is when the last answer ends, if it is active and its end is known. Without a new
+	// answer, the schedule is closed from then on.
+	// +optional
+	ActiveUntil *metav1.Time `json:"activeUntil,omitempty"`
 	// reason why there is no answer, or Resolved.
 	// +optional
 	Reason string `json:"reason,omitempty"`

@@ -524,6 +524,10 @@ func (in *SpotScheduleStatus) DeepCopyInto(out *SpotScheduleStatus) {
 		*out = new(bool)
 		**out = **in
 	}
+	if in.ActiveUntil != nil {
+		in, out := &in.ActiveUntil, &out.ActiveUntil
+		*out = (*in).DeepCopy()
+	}
 	if in.ProviderGeneration != nil {
 		in, out := &in.ProviderGeneration, &out.ProviderGeneration
 		*out = new(int64)

@@ -39,6 +39,11 @@ func Faults(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []met
 			send(to, sm, corev1.EventTypeWarning, kind, is.Message)
 		}
 	}
+	const resolved = v1alpha1.ConditionSpotScheduleResolved
+	was, is := meta.FindStatusCondition(before, resolved), meta.FindStatusCondition(sm.Status.Conditions, resolved)
+	if is != nil && is.Status == metav1.ConditionFalse && (was == nil || was.Reason != is.Reason) {
+		send(to, sm, corev1.EventTypeWarning, is.Reason, is.Message)
+	}
 }
 
 // Hold records that a reclaimed machine was released, or that its schedule was disabled.

@@ -151,7 +151,13 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 	`)
 	machines[2] = metrics.MachineOf(&v1alpha1.ScheduledMachineStatus{Conditions: []metav1.Condition{
 		{Type: v1alpha1.ConditionHostNotClean, Reason: v1alpha1.ReasonKubeletRuns},
+		{Type: v1alpha1.ConditionSpotScheduleResolved, Status: metav1.ConditionFalse},
 	}})
+	expect(t, registry, "fivespot_unresolved_schedules", `
+		# HELP fivespot_unresolved_schedules ScheduledMachines whose schedule provider gives no answer.
+		# TYPE fivespot_unresolved_schedules gauge
+		fivespot_unresolved_schedules 1
+	`)
 	expect(t, registry, "fivespot_hosts_not_clean", `
 		# HELP fivespot_hosts_not_clean Hosts that may still run the cluster's software after their removal, by reason.
 		# TYPE fivespot_hosts_not_clean gauge

@@ -104,3 +104,10 @@ func (s Schedule) InSession(t time.Time) bool {
 	s.except, s.openUntil = nil, time.Time{}
 	return s.Active(t)
 }
+
+// SessionEnd returns when the sessions are next closed from t on, also by except, but regardless of
+// openUntil. That is t if they are closed now. ok is false if they stay open for nine years.
+func (s Schedule) SessionEnd(t time.Time) (at time.Time, ok bool) {
+	s.openUntil = time.Time{}
+	return s.first(t, false)
+}

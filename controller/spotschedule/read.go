@@ -3,7 +3,10 @@
 //
 // The answer of a provider is its status.active. TimeBasedSpotSchedule and CapitalMarketsSchedule
 // are evaluated from their specs instead, because their status stops changing when their own
-// controllers are removed. While a provider has no answer, its last one counts.
+// controllers are removed.
+//
+// While a provider has no answer, its last one counts until it would have ended, and the schedule does
+// not open again. That end is stored in the status, so it survives a restart of the controller.
 package spotschedule
 
 import (
@@ -77,7 +80,7 @@ func Resolve(ctx context.Context, from client.Reader, sm *v1alpha1.ScheduledMach
 	case apierrors.IsForbidden(err):
 		return r.unresolved(v1alpha1.ReasonProviderForbidden, "may not be read; grant get, list and watch on the group "+Group), nil
 	case err != nil:
-		return Answer{Schedule: r.lastSchedule(), Status: sm.Status.SpotSchedule}, fmt.Errorf("reading %s: %w", r.name, err)
+		return r.afterError(sm.Status.SpotSchedule), fmt.Errorf("reading %s: %w", r.name, err)
 	case ref.APIVersion == Group+"/v1alpha1" && (ref.Kind == "TimeBasedSpotSchedule" || ref.Kind == "CapitalMarketsSchedule"):
 		return r.fromSpec(provider), nil
 	}
@@ -109,7 +112,15 @@ func (r reading) fromSpec(provider *unstructured.Unstructured) Answer {
 	if err != nil {
 		return r.unresolved(v1alpha1.ReasonProviderInvalid, "is invalid: "+reclaim.CleanReason(err.Error()))
 	}
-	return Answer{Schedule: whole, Status: r.resolved(whole.InSession(r.now), new(provider.GetGeneration()))}
+	active := whole.InSession(r.now)
+	status := r.resolved(active, new(provider.GetGeneration()))
+	if end, ends := whole.SessionEnd(r.now); active && ends {
+		status.ActiveUntil = &metav1.Time{Time: end}
+		if end.Equal(r.now) { // on a date of except; the present time would change the status again and again
+			status.ActiveUntil = status.LastTransitionTime
+		}
+	}
+	return Answer{Schedule: whole, Status: status}
 }
 
 func (r reading) fromStatus(provider *unstructured.Unstructured) Answer {
@@ -131,8 +142,13 @@ func (r reading) fromStatus(provider *unstructured.Unstructured) Answer {
 	text, _ := status["nextTransitionTime"].(string)
 	change, err := time.Parse(time.RFC3339, text)
 	change = change.UTC().Truncate(time.Second)
+	if err != nil || change.IsZero() || change.Year() < 1 || change.Year() > 9999 { // the status cannot hold these
+		return answer
+	}
+	if active {
+		answer.Status.ActiveUntil = &metav1.Time{Time: change}
+	}
 	switch {
-	case err != nil:
 	case change.After(r.now):
 		answer.Schedule = r.own.WithAnswer(active, change)
 	case r.now.Sub(change) >= overdueDelay:
@@ -154,14 +170,35 @@ func (r reading) resolved(active bool, generation *int64) *v1alpha1.SpotSchedule
 
 func (r reading) unresolved(reason, cause string) Answer {
 	status, consequence := r.last, "Without an answer it counts as not active"
-	if status.Active != nil {
+	switch {
+	case r.ended():
+		consequence = "The last answer has ended, so it counts as not active"
+	case status.ActiveUntil != nil:
+		consequence = "The last answer counts: active until " + status.ActiveUntil.UTC().Format(time.RFC3339)
+	case status.Active != nil:
 		consequence = "The last answer counts: " + describe(*status.Active)
 	}
 	status.Resolved, status.Reason, status.Message = false, reason, r.name+" "+cause+". "+consequence
 	return Answer{Schedule: r.lastSchedule(), Status: &status}
 }
 
+// afterError keeps the stored status until an error of the API server has an effect.
+func (r reading) afterError(stored *v1alpha1.SpotScheduleStatus) Answer {
+	if r.last.Resolved && r.ended() {
+		return r.unresolved(v1alpha1.ReasonProviderUnreadable, "cannot be read; the controller's log has the error")
+	}
+	return Answer{Schedule: r.lastSchedule(), Status: stored}
+}
+
+// ended reports whether the last answer was active, and its end has come.
+func (r reading) ended() bool {
+	return r.last.ActiveUntil != nil && !r.now.Before(r.last.ActiveUntil.Time)
+}
+
 func (r reading) lastSchedule() schedule.Schedule {
+	if r.last.ActiveUntil != nil {
+		return r.own.WithAnswer(true, r.last.ActiveUntil.Time)
+	}
 	return r.own.WithAnswer(ptr.Deref(r.last.Active, false), time.Time{})
 }
 

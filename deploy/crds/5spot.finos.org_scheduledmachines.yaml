@@ -1165,6 +1165,12 @@ spec:
                     description: active is the last answer. It is unset until there
                       is one.
                     type: boolean
+                  activeUntil:
+                    description: |-
+                      activeUntil is when the last answer ends, if it is active and its end is known. Without a new
+                      answer, the schedule is closed from then on.
+                    format: date-time
+                    type: string
                   lastTransitionTime:
                     description: lastTransitionTime is when active last changed.
                     format: date-time
@@ -2398,6 +2404,12 @@ spec:
                     description: active is the last answer. It is unset until there
                       is one.
                     type: boolean
+                  activeUntil:
+                    description: |-
+                      activeUntil is when the last answer ends, if it is active and its end is known. Without a new
+                      answer, the schedule is closed from then on.
+                    format: date-time
+                    type: string
                   lastTransitionTime:
                     description: lastTransitionTime is when active last changed.
                     format: date-time

@@ -56,6 +56,14 @@ spec:
             summary: "{{ $value }} machines were replaced and do not work yet"
             description: "Condition Replacement of their ScheduledMachines has the cause and the time of the next attempt."
             runbook_url: docs/on-call.md#fivespotmachinereplaced
+        - alert: FiveSpotScheduleUnresolved
+          expr: max by (cluster, namespace) (fivespot_unresolved_schedules) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $value }} machines cannot read their shared schedule"
+            description: "They leave when its last answer ends, and do not join again. Condition SpotScheduleResolved of their ScheduledMachines has the cause."
+            runbook_url: docs/on-call.md#fivespotscheduleunresolved
         - alert: FiveSpotSlowRemoval
           expr: >-
             histogram_quantile(0.99, sum by (cluster, namespace, le) (max by (cluster, namespace, pod, instance, le)

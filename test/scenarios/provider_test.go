@@ -72,6 +72,52 @@ func TestProvider_LastAnswerCounts(t *testing.T) {
 	})
 }
 
+// The world begins on Monday at 19:00.
+func TestProvider_WithoutAnswerClosesWhenItWouldHave(t *testing.T) {
+	const timeBased, nights = "TimeBasedSpotSchedule", "spec: {daysOfWeek: [mon-sun], hoursOfDay: ['19-6'], timezone: UTC}"
+	type row struct {
+		kind, good, bad string
+		refusal         error
+	}
+	each(t, map[string]row{
+		v1alpha1.ReasonProviderNotFound:    {kind: timeBased, good: nights},
+		v1alpha1.ReasonProviderInvalid:     {kind: timeBased, good: nights, bad: "spec: {timezone: Zurich}"},
+		v1alpha1.ReasonProviderUnreadable:  {kind: timeBased, good: nights, bad: nights, refusal: apierrors.NewServiceUnavailable("down")},
+		v1alpha1.ReasonStatusActiveMissing: {kind: "Price", good: "status: {active: true, nextTransitionTime: '2026-04-21T07:00:00Z'}", bad: "status: {}"},
+	}, func(t *testing.T, d desk, reason string, tt row) {
+		d.setProvider(tt.kind, tt.good)
+		d.w.Lent(d.Name, followsProvider(tt.kind))
+		d.w.StopController()
+		d.setProvider(tt.kind, tt.bad)
+		stop := d.answer("get "+tt.kind, sim.Answer{Refuse: tt.refusal})
+		d.w.StartController(sim.Flags{})
+		d.w.Pass(time.Hour)
+		d.w.StartController(sim.Flags{})
+		morning := time.Date(2026, 4, 21, 7, 0, 0, 0, time.UTC)
+		d.w.Always("it stays for the night", time.Until(morning)-time.Second, d.Schedulable)
+		d.w.Await("it closes", 2*time.Second, func() bool { return !d.Schedulable() })
+		d.AwaitPhase(v1alpha1.PhaseInactive, 20*time.Minute)
+		require.Zero(t, d.Containers())
+		d.w.Always("it stays out in the next night", 13*time.Hour, func() bool { return d.Machine() == nil })
+		require.Len(t, d.Events()[reason], 1)
+		require.Equal(t, reason, d.Condition(v1alpha1.ConditionSpotScheduleResolved).Reason)
+
+		stop()
+		d.setProvider(tt.kind, tt.good)
+		d.AwaitLent(5 * time.Minute)
+	})
+}
+
+func TestOffice_DeletedProviderDoesNotLendForever(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.setProvider("TimeBasedSpotSchedule", "spec: {daysOfWeek: [mon-sun], hoursOfDay: ['19-6'], timezone: UTC}")
+		d.w.Lent(d.Name, followsProvider("TimeBasedSpotSchedule"))
+		d.setProvider("TimeBasedSpotSchedule", "")
+		d.w.Pass(20 * time.Hour) // Tuesday 15:00
+		require.Zero(t, d.Containers(), "at 15:00; Ready is %s", d.Condition(v1alpha1.ConditionReady).Status)
+	})
+}
+
 func TestProvider_CalendarNeedsNoController(t *testing.T) {
 	withDesk(t, func(t *testing.T, d desk) {
 		const kind = "CapitalMarketsSchedule"

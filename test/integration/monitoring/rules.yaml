@@ -44,6 +44,17 @@ tests:
         eval_time: 1m
         exp_samples: [{labels: '{alertname="FiveSpotNoLeader"}', value: 1}]
 
+  - name: FiveSpotScheduleUnresolved fires once, and not for a schedule that is created again
+    interval: 1m
+    input_series:
+      - {series: 'fivespot_unresolved_schedules{namespace="a",pod="a1"}', values: 40x10}
+      - {series: 'fivespot_unresolved_schedules{namespace="a",pod="a2"}', values: 40x10}
+      - {series: 'fivespot_unresolved_schedules{namespace="b"}', values: 0x2 40x3 0x4}
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertstate="firing",alertname="FiveSpotScheduleUnresolved"})
+        eval_time: 6m
+        exp_samples: [{labels: '{namespace="a"}', value: 1}]
+
   - name: each other alert fires
     interval: 15s
     input_series:

@@ -55,3 +55,8 @@ func TestBlocks_OnlyWebhooksThatTheAgentNeeds(t *testing.T) {
 		require.Equal(t, want, blocks(fromYAML[admissionv1.ValidatingWebhook](t, hook), labels.Set{"name": "5spot-system"}, labels.Set{"app": "agent"}), hook)
 	}
 }
+
+func TestState_WarnsAboutAScheduleWithoutAnswer(t *testing.T) {
+	sm := fromYAML[machine](t, "status: {conditions: [{type: Ready, status: 'True'}, {type: SpotScheduleResolved, status: 'False'}]}")
+	require.Contains(t, fmt.Sprint(state(&sm)), "warning the shared schedule gives no answer")
+}

@@ -145,6 +145,8 @@ func state(sm *machine) []Finding {
 		return failure("the controller does not reach the child cluster", explained(v1alpha1.ReasonNotConnected))
 	case meta.IsStatusConditionTrue(sm.Status.Conditions, v1alpha1.ConditionAddressInUse):
 		return failure("another machine uses the host", explained(v1alpha1.ConditionAddressInUse))
+	case meta.IsStatusConditionFalse(sm.Status.Conditions, v1alpha1.ConditionSpotScheduleResolved):
+		return warning("the shared schedule gives no answer", explained(v1alpha1.ConditionSpotScheduleResolved))
 	case ready.Status != metav1.ConditionTrue:
 		return warning("not ready: "+ready.Reason, explained(ready.Reason))
 	}
