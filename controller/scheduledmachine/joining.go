@@ -76,7 +76,7 @@ func refusalMessage(reason capi.JoinRefusalReason) string {
 	case capi.HostNotWritable:
 		return "The host cannot be checked: its file system is read-only, or the SSH user may not write to it. The machine joins when that is corrected"
 	}
-	return "The host cannot be checked before it joins. On the host, the cause is in: journalctl -t 5spot-join"
+	return "The host cannot be checked before it joins, is not suitable, or runs on battery. On the host, the cause is in: journalctl -t 5spot-join"
 }
 
 // retryJoin changes an annotation of the infrastructure object, so that k0smotron reconciles it and

@@ -34,6 +34,7 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 	report.add("ssh-keys", every(func(sm *machine) []Finding { return c.sshKey(ctx, sm) })...)
 	report.add("addresses", c.addresses()...)
 	report.add("hosts", every(func(sm *machine) []Finding { return c.host(ctx, sm) })...)
+	report.add("isolation", every(isolation)...)
 	report.add("machines", every(state)...)
 	report.add("agents", every(c.agent)...)
 }
