@@ -164,10 +164,11 @@ listen() {
   done <>"$record/reclaim"
 }
 
+# start_listening also reaps the process. On cgroup v1, systemd may otherwise wait 90 s for its end.
 start_listening() {
   if [ -p "$record/reclaim" ] || mkfifo -m 600 "$record/reclaim"; then
     listen &
-    trap 'kill $!' EXIT
+    trap 'kill $!; wait $! 2>/dev/null' EXIT
   fi
 }
 
