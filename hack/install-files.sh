@@ -47,6 +47,12 @@ mkdir -p "$chart/templates"
 } >"$chart/templates/$role.yaml"
 if [[ $role == management ]]; then # in a child cluster the namespace is part of the contract
   sed --in-place -e 's/"5spot-system"/.Values.namespace/' -e 's/5spot-system/{{ .Values.namespace }}/g' "$chart/templates/$role.yaml"
+else
+  {
+    echo '{{- if .Values.enforcePodSecurity }}'
+    kustomize deploy/admission/pod-security
+    echo '{{- end }}'
+  } >"$chart/templates/pod-security.yaml"
 fi
 rm "$chart/manifests.yaml" "$chart/kustomization.yaml"
 sed --in-place -e "s|IMAGE_REPOSITORY|${image%@*}|" -e "s|IMAGE_DIGEST|${image#*@}|" "$chart/values.yaml"

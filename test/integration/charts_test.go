@@ -62,6 +62,8 @@ func TestChart_RendersInstallManifests(t *testing.T) {
 			c := chart{program, filepath.Join(dir, "5spot-"+role+"-0.1.0.tgz")}
 			if role == "management" {
 				t.Run("values", c.testValues)
+			} else {
+				t.Run("enforcePodSecurity", c.testPodSecurity)
 			}
 			out, err := c.helm(t, "lint", "--strict")
 			require.NoError(t, err, out)
@@ -115,6 +117,12 @@ func (c chart) testValues(t *testing.T) {
 		require.Error(t, err, wrong)
 		require.Contains(t, out, "values don't meet the specifications of the schema", wrong)
 	}
+}
+
+func (c chart) testPodSecurity(t *testing.T) {
+	want := c.template(t)
+	maps.Copy(want, objects(t, string(readFile(t, "../..", "deploy/admission/pod-security/binding.yaml"))))
+	require.Equal(t, want, c.template(t, "--set=enforcePodSecurity=true"))
 }
 
 // `helm upgrade --reuse-values` replaces values.yaml by that of the installed chart.

@@ -70,7 +70,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	kubectl("apply --server-side -k deploy/controller", "apply --server-side -k deploy/admission/management",
 		"apply --server-side -k deploy/node-agent", "apply --server-side -k deploy/admission/child",
 		"wait --for=condition=Established --timeout=2m crd/scheduledmachines.5spot.finos.org")
-	finds(check.Error, "crd ok", "controller error.*0 of 2", "policies ok", "ok the controller has its", "children ok")
+	finds(check.Error, "crd ok", "controller error.*0 of 2", "policies ok", "ok the controller has its", "children warning Pod Security.*install-pod-security")
 	kubectl(`-n 5spot-system patch deployment 5spot-controller --subresource=status -p {"status":{"replicas":2,"readyReplicas":2}}`,
 		`-n lab patch k0smotroncontrolplane child --type=merge -p {"spec":{"version":"v1.34.1-k0s.1"}}`)
 
@@ -78,6 +78,8 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	out, err := fivespot("lend", "ws-1", "--address", host.Addr().String(), "--ssh-key", key, "--for", "1h")
 	require.NoError(t, err)
 	require.Contains(t, out, "created; joins now")
+	require.Regexp(t, "Warning: cluster child: Pod Security is not enforced.*install-pod-security", s.stderr.String())
+	kubectl("apply --server-side -k deploy/admission/pod-security")
 	sm := s.stored(t, "lab")
 	require.Equal(t, "child", sm.Spec.ClusterName)
 	require.JSONEq(t, `{"version":"v1.34.1+k0s.1"}`, string(sm.Spec.BootstrapSpec.Spec.Raw))
@@ -85,7 +87,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	open, err := schedule.Parse(sm.Spec.Schedule)
 	require.NoError(t, err)
 	require.True(t, open.Active(time.Now()))
-	finds(check.Warning, "templates ok", "ssh-keys ok", "addresses ok", "hosts ok")
+	finds(check.Warning, "children ok", "templates ok", "ssh-keys ok", "addresses ok", "hosts ok")
 
 	kubectl("apply -f "+file(t, webhookOnLentNode), "-n lab create deployment k0smotron --image=none",
 		`-n lab patch deployment k0smotron --type=merge -p {"metadata":{"labels":{"cluster.x-k8s.io/provider":"infrastructure-k0sproject-k0smotron"}},`+
@@ -101,6 +103,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 
 	_, err = fivespot("lend", "ws-2", "--address=127.0.0.2", "--like=ws-1")
 	require.NoError(t, err)
+	require.NotContains(t, s.stderr.String(), "Pod Security")
 	kubeconfig, err := clientcmd.Load(cp.Kubeconfig)
 	require.NoError(t, err)
 	ran := filepath.Join(t.TempDir(), "ran")

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
@@ -33,6 +34,7 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 		if wanted, err = p.create(cmd.Context(), wanted, until, o.dryRun == "server"); len(wanted) == 0 {
 			return err
 		}
+		p.warnOfPodSecurity(cmd, wanted[0])
 	}
 	// The output of a real run ends up in logs, so only a dry run prints keys.
 	objects := []*unstructured.Unstructured{}
@@ -48,6 +50,18 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 	}
 	list := map[string]any{"apiVersion": "v1", "kind": "List", "items": objects}
 	return errors.Join(err, p.print(list, func(to io.Writer) error { return p.writeLent(to, o, wanted, until) }))
+}
+
+// warnOfPodSecurity checks the cluster of one machine, because all of a command have the same.
+func (p *plugin) warnOfPodSecurity(cmd *cobra.Command, m *lend.Machine) {
+	sm := &v1alpha1.ScheduledMachine{}
+	c, err := p.connect(p.config)
+	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(m.Object, sm) != nil {
+		return // create and writeLent report these errors
+	}
+	if warning := (&check.Checker{Client: c}).PodSecurity(cmd.Context(), sm); warning != "" {
+		cmd.PrintErrln("Warning: " + printable(warning))
+	}
 }
 
 // build returns at least one machine.

@@ -29,6 +29,8 @@ type server struct {
 	admin client.Client
 	// owner is the path of the owner's kubeconfig.
 	owner string
+	// stderr is that of the last command.
+	stderr bytes.Buffer
 }
 
 // TestCommands_OnAPIServer uses real RBAC, discovery and kubeconfigs.
@@ -103,6 +105,8 @@ func (s *server) run(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	var out bytes.Buffer
 	command := (&plugin{out: &out, now: time.Now, connect: connect}).command()
+	s.stderr.Reset()
+	command.SetErr(&s.stderr)
 	command.SetArgs(append([]string{"--kubeconfig=" + s.owner}, args...))
 	err := command.ExecuteContext(t.Context())
 	return out.String(), err

@@ -5,3 +5,4 @@ kind: Kustomization
 resources:
   - reclaim-annotations.yaml
   - reclaim-label.yaml
+  - pod-security.yaml

@@ -3,6 +3,10 @@ image:
   repository: IMAGE_REPOSITORY
   digest: IMAGE_DIGEST
 
+# Refuse pods in namespaces that do not enforce the Pod Security level baseline or restricted, as
+# install-pod-security.yaml does. Otherwise they get a warning, and can be root on workstations.
+enforcePodSecurity: false
+
 # Resources of the installer's pod. The agent itself runs under systemd.
 resources:
   requests:

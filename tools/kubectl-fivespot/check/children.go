@@ -71,13 +71,18 @@ func (c *Checker) children(ctx context.Context) []Finding {
 	return each(used, func(of *child) []Finding {
 		found := failure("the Cluster does not exist", "create it, or create its machines with another spec.clusterName")
 		if slices.Contains(existing, child{namespace: of.namespace, name: of.name}) {
-			found = c.kubeconfig(ctx, *of)
+			found = c.onChild(ctx, *of, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
+				return inspectChild(ctx, api, c.lentNodes(*of))
+			})
 		}
 		return about(found, c.name(of.namespace, of.name))
 	})
 }
 
-func (c *Checker) kubeconfig(ctx context.Context, of child) []Finding {
+type inspection func(context.Context, kubernetes.Interface) ([]Finding, error)
+
+// onChild returns the findings of an inspection, or why the child cluster cannot be inspected.
+func (c *Checker) onChild(ctx context.Context, of child, inspect inspection) []Finding {
 	name, key := cmp.Or(of.reference.Name, of.name+"-kubeconfig"), cmp.Or(of.reference.Key, childcluster.SecretKey)
 	secret := &corev1.Secret{}
 	switch err := c.Client.Get(ctx, client.ObjectKey{Namespace: of.namespace, Name: name}, secret); {
@@ -88,7 +93,7 @@ func (c *Checker) kubeconfig(ctx context.Context, of child) []Finding {
 	case of.reference.Name == "" && secret.Type != childcluster.SecretType:
 		return failure("the Secret "+name+" does not have the type "+childcluster.SecretType, "delete it if Cluster API did not create it")
 	}
-	found, err := inspectChild(ctx, secret.Data[key], c.lentNodes(of))
+	found, err := inspect.with(ctx, secret.Data[key])
 	switch err = childcluster.Explain(err); {
 	case errors.Is(err, childcluster.ErrNotAnswering):
 		return warning("not checked: the API server does not answer this computer", "run the check from a network that reaches it")
@@ -98,9 +103,9 @@ func (c *Checker) kubeconfig(ctx context.Context, of child) []Finding {
 	return found
 }
 
-// inspectChild treats the kubeconfig as the controller does: a tenant could otherwise run programs and
+// with treats the kubeconfig as the controller does: a tenant could otherwise run programs and
 // read files on the administrator's computer.
-func inspectChild(ctx context.Context, kubeconfig []byte, lent []string) ([]Finding, error) {
+func (inspect inspection) with(ctx context.Context, kubeconfig []byte) ([]Finding, error) {
 	ctx, cancel := context.WithTimeout(ctx, childTimeout)
 	defer cancel()
 	config, httpClient, err := childcluster.Direct(ctx, kubeconfig)
@@ -112,6 +117,10 @@ func inspectChild(ctx context.Context, kubeconfig []byte, lent []string) ([]Find
 	if err != nil {
 		return nil, err
 	}
+	return inspect(ctx, api)
+}
+
+func inspectChild(ctx context.Context, api kubernetes.Interface, lent []string) ([]Finding, error) {
 	found, err := kubernetesVersion(ctx, api)
 	if err != nil {
 		return nil, err
@@ -119,12 +128,13 @@ func inspectChild(ctx context.Context, kubeconfig []byte, lent []string) ([]Find
 	installer, err := api.AppsV1().DaemonSets(reclaim.Namespace).Get(ctx, "5spot-reclaim-agent", metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return append(found, warning("the agent is not installed", installChild)...), nil
+		return slices.Concat(found, warning("the agent is not installed", installChild), podSecurity(ctx, api)), nil
 	case apierrors.IsForbidden(err):
 		return warning("not checked: the kubeconfig may not read DaemonSets", "on it: kubectl -n 5spot-system get daemonsets"), nil
 	case err != nil:
 		return nil, err
 	}
 	found[0].Message += fmt.Sprintf(", agent %.63s", versionOf(installer.Labels))
-	return slices.Concat(found, policies(ctx, api, "child", installChild), webhooks(ctx, api, installer.Spec.Template.Labels, lent)), nil
+	return slices.Concat(found, policies(ctx, api, "child", installChild), podSecurity(ctx, api),
+		webhooks(ctx, api, installer.Spec.Template.Labels, lent)), nil
 }
