@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -79,7 +78,7 @@ func (d desired) withFaults(v *verdict) *verdict {
 		return v
 	}
 	invalid := no(v1alpha1.ReasonInvalidEntry, "%s. %s", strings.Join(d.list.faults, "; "), d.list.validEntries())
-	if d.node != nil && Tainted(d.node) {
+	if d.node != nil && d.node.NotArmed {
 		invalid.message = sentences(invalid.message, v.message)
 	}
 	return invalid
@@ -131,12 +130,11 @@ func (o *observed) refusal(node string) *verdict {
 }
 
 func (d desired) labelled() *verdict {
-	label, labelled := d.node.Labels[reclaim.LabelAgent]
-	if labelled && label != reclaim.LabelAgentEnabled {
+	if d.optedOut() {
 		return no(v1alpha1.ReasonLabelRefused, "Label %s of Node %s is %q, which opts out of the agent; remove the label to have it",
-			reclaim.LabelAgent, d.node.Name, reclaim.CleanReason(label))
+			reclaim.LabelAgent, d.node.Name, reclaim.CleanReason(d.node.AgentLabel))
 	}
-	if !labelled {
+	if !d.node.Labelled {
 		return no(v1alpha1.ReasonInstalling, "The controller is labelling Node %s", d.node.Name)
 	}
 	return nil
@@ -145,7 +143,7 @@ func (d desired) labelled() *verdict {
 // mirror returns the condition for the state that the agent reports. That is untrusted text of the
 // Node.
 func (d desired) mirror(o *observed) *verdict {
-	text := d.node.Annotations[reclaim.AnnotationAgentState]
+	text := d.node.AgentState
 	if d.noInstaller {
 		return no(v1alpha1.ReasonNoInstaller, "Node %s takes pods although no agent has reported, because the child cluster has no DaemonSet %s. "+
 			"Unless the shell tool runs on the host, its owner cannot reclaim it: apply install-child.yaml", d.node.Name, installerName)
@@ -159,9 +157,9 @@ func (d desired) mirror(o *observed) *verdict {
 		return no(v1alpha1.ReasonStateUnreadable, "Annotation %s of Node %s: %s", reclaim.AnnotationAgentState, d.node.Name, err)
 	}
 	switch {
-	case !reports(d.node):
+	case !d.node.Ready:
 		return unknown(v1alpha1.ReasonStale, "Node %s is not Ready; the agent last reported %q", d.node.Name, state.State)
-	case d.silent:
+	case d.expired:
 		return no(v1alpha1.ReasonSilent, "The agent has stopped reporting: it does not run, or cannot reach the API server; `5spot-reclaim-agent status` on the host shows the cause")
 	case state.State == reclaim.StateStandby:
 		return no(v1alpha1.ReasonStandby, "The agent is in standby; `5spot-reclaim-agent status` on the host shows the cause")
@@ -209,15 +207,6 @@ func working(state string) string {
 		return v1alpha1.ReasonRequested
 	}
 	return v1alpha1.ReasonArmed
-}
-
-func reports(node *corev1.Node) bool {
-	for _, c := range node.Status.Conditions {
-		if c.Type == corev1.NodeReady {
-			return c.Status == corev1.ConditionTrue
-		}
-	}
-	return false
 }
 
 // forbidden returns a message if the pod security level of the Namespace does not admit the

@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -41,5 +40,5 @@ func exemptWithoutInstaller(ctx context.Context, connection *childcluster.Connec
 // protect the owner.
 func (d desired) dependsOnInstaller() bool {
 	check, _ := d.sm.AgentCheck()
-	return check == v1alpha1.AgentCheckAuto && d.wantsAgent() && d.node.Annotations[reclaim.AnnotationAgentState] == ""
+	return check == v1alpha1.AgentCheckAuto && d.wantsAgent() && d.node.AgentState == ""
 }

@@ -15,10 +15,10 @@ const yieldDelay = 5 * time.Minute
 
 // history is what the controller has observed of a Node, by its own clock.
 type history struct {
-	// reportedAt is when the agent's state last changed. silent reports whether that state had
+	// reportedAt is when the agent's state last changed. expired reports whether that state had
 	// expired in the last pass.
 	reportedAt time.Time
-	silent     bool
+	expired    bool
 	// marked reports whether the Node had this controller's mark in the last pass. lostAt is when
 	// another controller replaced it.
 	marked bool
@@ -36,7 +36,7 @@ func (m *memory) reported(key childcluster.ClusterKey, node string, now time.Tim
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	h := m.of[key][node]
-	late = h.silent
+	late = h.expired
 	h.reportedAt = now
 	m.nodes(key)[node] = h
 	return late
@@ -59,7 +59,7 @@ func (m *memory) forget(key childcluster.ClusterKey) {
 	delete(m.of, key)
 }
 
-// recall sets silent and yields of the machines, and forgets deleted Nodes. It returns the time
+// recall sets expired and yields of the machines, and forgets deleted Nodes. It returns the time
 // until one of these can change without a watch event, or 0.
 func (m *memory) recall(key childcluster.ClusterKey, o *observed, machines []desired, now time.Time) (next time.Duration) {
 	m.mu.Lock()
@@ -76,8 +76,8 @@ func (m *memory) recall(key childcluster.ClusterKey, o *observed, machines []des
 	for i := range machines {
 		if d := &machines[i]; d.wantsAgent() {
 			h := nodes[d.node.Name].next(o, *d, now)
-			h.silent = stateOf(d.node).RenewedAt != "" && !pending(h.reportedAt.Add(reclaim.RenewTimeout))
-			nodes[d.node.Name], d.silent = h, h.silent
+			h.expired = stateOf(d.node).RenewedAt != "" && !pending(h.reportedAt.Add(reclaim.RenewTimeout))
+			nodes[d.node.Name], d.expired = h, h.expired
 			d.yields = o.foreign(*d) && (d.unmapped || pending(h.lostAt.Add(yieldDelay)))
 		}
 	}
@@ -90,12 +90,12 @@ func (m *memory) recall(key childcluster.ClusterKey, o *observed, machines []des
 // next returns the history after a pass. Without one, as after a restart of the controller, the
 // taint counts: a Node that has it keeps it until the agent reports.
 func (h history) next(o *observed, d desired, now time.Time) history {
-	if h.reportedAt.IsZero() && !Tainted(d.node) {
+	if h.reportedAt.IsZero() && !d.node.NotArmed {
 		h.reportedAt = now
 	}
 	if h.marked && o.foreign(d) {
 		h.lostAt = now
 	}
-	h.marked = d.node.Annotations[reclaim.LabelProjectedBy] == o.ownerID
+	h.marked = d.node.ProjectedBy == o.ownerID
 	return h
 }

@@ -5,10 +5,12 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 // desired is the desired state of one ScheduledMachine in its child cluster.
@@ -17,11 +19,11 @@ type desired struct {
 	// list is nil when spec.killIfCommands is empty.
 	list *list
 	// node is the machine's, or nil while it is not in the cluster.
-	node *corev1.Node
+	node *childcluster.Node
 	// unmapped is true while the Node is known by its name only, and not yet by Cluster API.
 	unmapped bool
-	// silent is true if the agent has stopped renewing its state.
-	silent bool
+	// expired is true if the agent has stopped renewing its state.
+	expired bool
 	// noInstaller is true if no agent is required, because the child cluster has nothing that installs one.
 	noInstaller bool
 	// yields is true while the Node is left to another controller.
@@ -33,6 +35,11 @@ type desired struct {
 
 // wantsAgent reports whether the agent should be installed on the machine's Node.
 func (d desired) wantsAgent() bool { return d.list != nil && d.node != nil && !beingRemoved(d.sm) }
+
+// optedOut reports whether an administrator has given the agent's label another value.
+func (d desired) optedOut() bool {
+	return d.node.Labelled && d.node.AgentLabel != reclaim.LabelAgentEnabled
+}
 
 // keeps returns the names of Nodes that are not cleaned up for now: one that may belong to another
 // machine, and those of a machine that is being removed. The end of the removal enqueues the
@@ -62,21 +69,21 @@ type observed struct {
 	// suspended is the desired state of reclaim.AnnotationSuspended.
 	suspended bool
 	namespace *corev1.Namespace
-	nodes     map[string]*corev1.Node
+	nodes     map[string]*childcluster.Node
 	// configs are the ConfigMaps with the mark of any controller, by name.
 	configs map[string]*corev1.ConfigMap
 	// configOf has the names of this controller's ConfigMaps, by ScheduledMachine.
 	configOf map[string]string
-	// machines are the Machines of the namespace; nil if the cluster has no ScheduledMachine.
-	machines *machineIndex
+	// machines are the Machines of the namespace, by Node; nil if the cluster has no ScheduledMachine.
+	machines map[string][]unstructured.Unstructured
 	// failed has the writes that the child cluster refused, by Node; under "" the one that concerns
 	// all Nodes.
 	failed map[string]failure
 }
 
-func newObserved(ownerID string, namespaces []corev1.Namespace, nodes []corev1.Node, configs []corev1.ConfigMap) *observed {
+func newObserved(ownerID string, namespaces []corev1.Namespace, nodes []*childcluster.Node, configs []corev1.ConfigMap) *observed {
 	o := &observed{
-		ownerID: ownerID, nodes: make(map[string]*corev1.Node, len(nodes)), configs: make(map[string]*corev1.ConfigMap, len(configs)),
+		ownerID: ownerID, nodes: make(map[string]*childcluster.Node, len(nodes)), configs: make(map[string]*corev1.ConfigMap, len(configs)),
 		configOf: map[string]string{}, failed: map[string]failure{},
 	}
 	for i := range namespaces {
@@ -84,8 +91,8 @@ func newObserved(ownerID string, namespaces []corev1.Namespace, nodes []corev1.N
 			o.namespace = &namespaces[i]
 		}
 	}
-	for i := range nodes {
-		o.nodes[nodes[i].Name] = &nodes[i]
+	for _, node := range nodes {
+		o.nodes[node.Name] = node
 	}
 	for i := range configs {
 		o.configs[configs[i].Name] = &configs[i]
@@ -98,8 +105,7 @@ func newObserved(ownerID string, namespaces []corev1.Namespace, nodes []corev1.N
 
 // foreign reports whether the machine's Node carries the mark of another controller.
 func (o *observed) foreign(d desired) bool {
-	theirs, marked := d.node.Annotations[reclaim.LabelProjectedBy]
-	return marked && theirs != o.ownerID
+	return d.node.Marked && d.node.ProjectedBy != o.ownerID
 }
 
 func (o *observed) ours(configMap *corev1.ConfigMap) bool {
@@ -167,8 +173,7 @@ func (o *observed) plan(machines []desired) [][]action {
 // request would be seen, so that is cleaned up.
 func (o *observed) unclaimed(name string) bool {
 	node := o.nodes[name]
-	return node != nil && o.machines != nil && node.Annotations[v1alpha1.LentToAnnotation] != "" &&
-		o.machines.byName[name] == nil && len(o.machines.byNode[name]) == 0
+	return node != nil && o.machines != nil && node.LentTo != "" && o.machines[name] == nil
 }
 
 func (o *observed) planNamespace() []action {
@@ -189,26 +194,20 @@ func (o *observed) planApply(d desired) []action {
 	}
 	var actions []action
 	there := o.configs[reclaim.ConfigMapName(d.node.Name)]
-	label, labelled := d.node.Labels[reclaim.LabelAgent]
-	optedOut := labelled && label != reclaim.LabelAgentEnabled
-	if optedOut && there != nil && !o.ours(there) {
+	if d.optedOut() && there != nil && !o.ours(there) {
 		return nil // without a mark on the Node, two controllers would not yield to each other
 	}
 	if !o.current(there, d) {
 		actions = append(actions, action{verb: applyConfig, node: d.node.Name, uid: uidOf(there), machine: d.sm.Name, text: d.list.text})
 	}
 	switch {
-	case optedOut:
+	case d.optedOut():
 	case o.foreign(d):
 		actions = append(actions, action{verb: takeOver, node: d.node.Name, uid: d.node.UID, suspended: o.suspended})
-	case !labelled || d.node.Annotations[reclaim.LabelProjectedBy] != o.ownerID || isSuspended(d.node) != o.suspended:
+	case !d.node.Labelled || d.node.ProjectedBy != o.ownerID || d.node.Suspended != o.suspended:
 		actions = append(actions, action{verb: applyLabel, node: d.node.Name, uid: d.node.UID, suspended: o.suspended})
 	}
 	return actions
-}
-
-func isSuspended(node *corev1.Node) bool {
-	return node.Annotations[reclaim.AnnotationSuspended] == "true"
 }
 
 func (o *observed) current(configMap *corev1.ConfigMap, d desired) bool {
@@ -222,7 +221,7 @@ func (o *observed) ownedNodes() []string {
 	names := map[string]bool{}
 	for name, node := range o.nodes {
 		configMap := o.configs[reclaim.ConfigMapName(name)]
-		if node.Annotations[reclaim.LabelProjectedBy] == o.ownerID || configMap != nil && o.ours(configMap) {
+		if node.ProjectedBy == o.ownerID || configMap != nil && o.ours(configMap) {
 			names[name] = true
 		}
 	}
@@ -255,13 +254,13 @@ func (o *observed) planCleanup(name string) []action {
 // released returns the writes to the Node itself. If an administrator has removed or replaced the
 // mark, the ConfigMap still shows that the Node was labelled here; server-side apply then removes
 // the label only if this controller still owns that field.
-func (o *observed) released(node *corev1.Node, configMap *corev1.ConfigMap) []verb {
-	labelled, stated := node.Labels[reclaim.LabelAgent] != "", node.Annotations[reclaim.AnnotationAgentState] != ""
+func (o *observed) released(node *childcluster.Node, configMap *corev1.ConfigMap) []verb {
+	labelled, stated := node.AgentLabel != "", node.AgentState != ""
 	var verbs []verb
-	switch mark, marked := node.Annotations[reclaim.LabelProjectedBy]; {
-	case marked && mark == o.ownerID && labelled:
+	switch {
+	case node.ProjectedBy == o.ownerID && labelled:
 		verbs = []verb{releaseLabel, clearState, releaseNode}
-	case marked && mark == o.ownerID:
+	case node.ProjectedBy == o.ownerID:
 		verbs = []verb{clearState, releaseNode}
 	case configMap != nil && o.ours(configMap) && labelled:
 		verbs = []verb{releaseNode, clearState}

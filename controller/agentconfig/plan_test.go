@@ -55,12 +55,12 @@ func configFor(node, by, text string) *corev1.ConfigMap {
 func observe(objects ...any) *observed {
 	namespace := corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
 		Name: reclaim.Namespace, UID: "uid-of-namespace", Labels: map[string]string{reclaim.PodSecurityLabel: "privileged"}}}
-	var nodes []corev1.Node
+	var nodes []*childcluster.Node
 	var configs []corev1.ConfigMap
 	for _, object := range objects {
 		switch object := object.(type) {
 		case *corev1.Node:
-			nodes = append(nodes, *object)
+			nodes = append(nodes, childcluster.NodeOf(object))
 		case *corev1.ConfigMap:
 			configs = append(configs, *object)
 		}

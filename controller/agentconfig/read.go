@@ -1,13 +1,13 @@
 package agentconfig
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -19,19 +19,16 @@ import (
 func (r *Reconciler) readChild(ctx context.Context, key childcluster.ClusterKey, connection *childcluster.Connection) (*observed, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	var namespaces corev1.NamespaceList
-	var nodes corev1.NodeList
-	var configs corev1.ConfigMapList
-	for _, list := range []client.ObjectList{&namespaces, &nodes, &configs} {
-		if err := connection.Reader.List(ctx, list, client.UnsafeDisableDeepCopy); err != nil {
-			return nil, &unreadableError{err}
-		}
+	nodes, nodesErr := connection.Nodes(ctx)
+	namespaces, configs, err := connection.AgentObjects(ctx)
+	if err := errors.Join(nodesErr, err); err != nil {
+		return nil, &unreadableError{err}
 	}
 	siblings, err := childcluster.SiblingsOf(ctx, r.Client, key)
 	if err != nil {
 		return nil, err
 	}
-	seen := newObserved(r.ownerID(key), namespaces.Items, nodes.Items, configs.Items)
+	seen := newObserved(r.ownerID(key), namespaces, nodes, configs)
 	seen.suspended = r.Suspended
 	for _, sm := range siblings {
 		seen.leaveOut(sm)
@@ -76,69 +73,37 @@ func (r *Reconciler) readDesired(ctx context.Context, key childcluster.ClusterKe
 	if err != nil {
 		return nil, err
 	}
-	index := indexMachines(machines)
+	index := capi.ByNode(machines)
 	if seen != nil && len(scheduled) > 0 {
-		seen.machines = &index
+		seen.machines = index
 	}
 	all := make([]desired, len(scheduled))
 	for i, sm := range scheduled {
 		all[i] = desired{sm: sm, list: lists[sm.UID].list}
-		if seen == nil {
-			continue
-		}
-		if err := all[i].findNode(index, seen); err != nil {
-			return nil, err
+		if seen != nil {
+			all[i].findNode(index, seen)
 		}
 	}
 	return all, nil
 }
 
-// machineIndex finds Machines without a scan for each ScheduledMachine.
-type machineIndex struct {
-	byName map[string]*unstructured.Unstructured
-	// byNode has the Machines whose status refers to a Node.
-	byNode map[string][]unstructured.Unstructured
-}
-
-func indexMachines(machines []unstructured.Unstructured) machineIndex {
-	index := machineIndex{byName: make(map[string]*unstructured.Unstructured, len(machines)), byNode: map[string][]unstructured.Unstructured{}}
-	for i := range machines {
-		index.byName[machines[i].GetName()] = &machines[i]
-		if node, ok := capi.NodeRef(&machines[i]); ok {
-			index.byNode[node] = append(index.byNode[node], machines[i])
-		}
+// findNode sets node, or doubtful if the Node may belong to another machine. A Node that Cluster API
+// has not mapped counts if it has registered since the Machine was created.
+func (d *desired) findNode(byNode map[string][]unstructured.Unstructured, seen *observed) {
+	named := byNode[d.sm.Name]
+	i := slices.IndexFunc(named, func(m unstructured.Unstructured) bool { return m.GetName() == d.sm.Name })
+	if i < 0 || !capi.OwnedBy(&named[i], d.sm) {
+		return
 	}
-	return index
-}
-
-// findNode sets node, or doubtful if the Node may belong to another machine.
-func (d *desired) findNode(index machineIndex, seen *observed) error {
-	machine := index.byName[d.sm.Name]
-	if machine == nil || !capi.OwnedBy(machine, d.sm) {
-		return nil
-	}
-	ref, mapped := capi.NodeRef(machine)
-	if !mapped {
-		d.findUnmappedNode(machine, index, seen)
-		return nil
-	}
-	name, err := capi.NodeName(d.sm, machine, index.byNode[ref])
-	var mismatch *capi.MismatchError
-	if errors.As(err, &mismatch) {
+	ref, _ := capi.NodeRef(&named[i])
+	id := capi.Identify(d.sm, &named[i], byNode[cmp.Or(ref, d.sm.Name)])
+	switch node := seen.nodes[id.Expected]; {
+	case id.Mismatch != "":
 		d.doubtful = ref
-		return nil
-	}
-	d.node = seen.nodes[name]
-	return err
-}
-
-// findUnmappedNode sets node to one that has registered with the name of the Machine since that was
-// created. Cluster API may map it only after it is Ready, or never.
-func (d *desired) findUnmappedNode(machine *unstructured.Unstructured, index machineIndex, seen *observed) {
-	node := seen.nodes[d.sm.Name]
-	if node != nil && len(index.byNode[node.Name]) == 0 && !capi.KeepsHostname(d.sm, machine) &&
-		!node.CreationTimestamp.Time.Before(machine.GetCreationTimestamp().Time) {
+	case node != nil && !node.Created.Before(named[i].GetCreationTimestamp().Time):
 		d.node, d.unmapped = node, true
+	default:
+		d.node = seen.nodes[id.Mapped]
 	}
 }
 

@@ -148,7 +148,7 @@ func BenchmarkNodeSource(b *testing.B) {
 	f := newFleet(b, &Reconciler{}, fleetSize)
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 	defer queue.ShutDown()
-	source := queueing.NodeSource(f, children.Cache, func(_, _ *corev1.Node) bool { return true })
+	source := queueing.NodeSource(f, children.Cache, func(_, _ *childcluster.Node) bool { return true })
 	require.NoError(b, source.Start(b.Context(), queue))
 	for b.Loop() {
 		for i := range f.nodes {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -20,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -55,16 +53,16 @@ func (r *Reconciler) watchChildren(ctx context.Context, q queue) error {
 		r.memory.forget(key)
 		enqueue(q, key)
 	})
-	r.Children.OnPlaced(func(key childcluster.ClusterKey) { enqueue(q, key) })
-	return r.Children.OnNode(ctx, func(key childcluster.ClusterKey, old, node *corev1.Node) {
-		if old != nil && node != nil && old.Annotations[reclaim.AnnotationAgentState] != node.Annotations[reclaim.AnnotationAgentState] {
+	r.Children.OnAgentObjects(func(key childcluster.ClusterKey) { enqueue(q, key) })
+	return r.Children.OnNode(ctx, func(key childcluster.ClusterKey, old, node *childcluster.Node) {
+		if old != nil && node != nil && old.AgentState != node.AgentState {
 			if late := r.memory.reported(key, node.Name, time.Now()); late {
 				enqueue(q, key)
 			}
 		}
 		switch {
 		case !nodeMatters(old, node) || r.nodeBeingRemoved(ctx, key, old, node):
-		case old == nil && !Tainted(node): // it may need the taint before it is Ready
+		case old == nil && !node.NotArmed: // it may need the taint before it is Ready
 			q.AddAfter(reconcile.Request{NamespacedName: types.NamespacedName(key)}, newNodeDelay)
 		default:
 			enqueue(q, key)
@@ -108,7 +106,7 @@ func (r *Reconciler) clusterOfMachine(ctx context.Context, o client.Object) (chi
 
 // nodeBeingRemoved reports whether a Node belongs to a ScheduledMachine that is being removed. If a
 // hundred leave at once, their Nodes would otherwise enqueue the cluster all the time.
-func (r *Reconciler) nodeBeingRemoved(ctx context.Context, key childcluster.ClusterKey, old, node *corev1.Node) bool {
+func (r *Reconciler) nodeBeingRemoved(ctx context.Context, key childcluster.ClusterKey, old, node *childcluster.Node) bool {
 	owners, err := childcluster.OwnersOf(ctx, r.Client, key, cmp.Or(node, old).Name)
 	return err == nil && len(owners) > 0 && !slices.ContainsFunc(owners, func(sm *v1alpha1.ScheduledMachine) bool { return !beingRemoved(sm) })
 }
@@ -135,22 +133,20 @@ func mappingMatters(e event.UpdateEvent) bool {
 }
 
 // nodeMatters reports whether a Node event can matter. Heartbeats do not.
-func nodeMatters(old, node *corev1.Node) bool {
-	if old == nil || node == nil || old.UID != node.UID || reports(old) != reports(node) {
+func nodeMatters(old, node *childcluster.Node) bool {
+	if old == nil || node == nil || old.UID != node.UID || old.Ready != node.Ready {
 		return true
 	}
-	if Tainted(old) != Tainted(node) || isSuspended(old) != isSuspended(node) ||
-		stateChanged(old, node) || old.Annotations[reclaim.LabelProjectedBy] != node.Annotations[reclaim.LabelProjectedBy] {
+	if old.NotArmed != node.NotArmed || old.Suspended != node.Suspended ||
+		stateChanged(old, node) || old.ProjectedBy != node.ProjectedBy {
 		return true
 	}
-	before, had := old.Labels[reclaim.LabelAgent]
-	after, has := node.Labels[reclaim.LabelAgent]
-	return had != has || before != after
+	return old.Labelled != node.Labelled || old.AgentLabel != node.AgentLabel
 }
 
 // stateChanged reports whether the agent's state has changed by more than a renewal.
-func stateChanged(old, node *corev1.Node) bool {
-	if old.Annotations[reclaim.AnnotationAgentState] == node.Annotations[reclaim.AnnotationAgentState] {
+func stateChanged(old, node *childcluster.Node) bool {
+	if old.AgentState == node.AgentState {
 		return false
 	}
 	was, is := stateOf(old), stateOf(node)

@@ -13,16 +13,20 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 func TestNodeMatters_DropsHeartbeats(t *testing.T) {
+	matters := func(old, node *corev1.Node) bool {
+		return nodeMatters(childcluster.NodeOf(old), childcluster.NodeOf(node))
+	}
 	beat := labelled("ws-1", func(n *corev1.Node) { n.Status.Conditions[0].LastHeartbeatTime = metav1.NewTime(time.Unix(1, 0)) })
-	require.False(t, nodeMatters(labelled("ws-1"), beat))
+	require.False(t, matters(labelled("ws-1"), beat))
 	renewed := func(at string) *corev1.Node {
 		return labelled("ws-1", annotated(reclaim.AnnotationAgentState, `{"state":"armed","renewedAt":"`+at+`"}`))
 	}
-	require.False(t, nodeMatters(renewed("1"), renewed("2")))
-	require.True(t, nodeMatters(renewed(""), renewed("2")), "the state of an updated agent can expire")
+	require.False(t, matters(renewed("1"), renewed("2")))
+	require.True(t, matters(renewed(""), renewed("2")), "the state of an updated agent can expire")
 	for name, node := range map[string]*corev1.Node{
 		"gone":       nil,
 		"replaced":   labelled("ws-1", func(n *corev1.Node) { n.UID = "another" }),
@@ -32,9 +36,9 @@ func TestNodeMatters_DropsHeartbeats(t *testing.T) {
 		"label":      labelled("ws-1", label("never")),
 		"label gone": nodeNamed("ws-1", markedBy(ownerID)),
 	} {
-		require.True(t, nodeMatters(labelled("ws-1"), node), name)
+		require.True(t, matters(labelled("ws-1"), node), name)
 	}
-	require.True(t, nodeMatters(nil, labelled("ws-1")), "came")
+	require.True(t, matters(nil, labelled("ws-1")), "came")
 }
 
 // countingQueue counts the enqueued requests.

@@ -84,3 +84,12 @@ func EmptyCluster(version Version) *unstructured.Unstructured {
 	cluster.SetGroupVersionKind(version.ClusterKind())
 	return cluster
 }
+
+// ReadIdentity is Identify for the Machines of a reader. It lists them only if they can matter.
+func ReadIdentity(ctx context.Context, c client.Reader, version Version, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (Identity, error) {
+	if id := Identify(sm, machine, nil); id.Mapped == machine.GetName() {
+		return id, nil
+	}
+	others, err := ListMachines(ctx, c, version, machine.GetNamespace())
+	return Identify(sm, machine, others), err
+}

@@ -2,7 +2,6 @@
 // bootstrap and infrastructure objects, and reads the status of Machines. It supports
 // cluster.x-k8s.io v1beta1 and v1beta2; the caller chooses the version with Discover.
 //
-// Building and decoding do no I/O. Only client.go, deletion.go, discover.go and nodename.go call
-// the API server. Objects are unstructured, because the ScheduledMachine can name any provider's
-// kind.
+// Building and decoding do no I/O. Only client.go, deletion.go and discover.go call the API server.
+// Objects are unstructured, because the ScheduledMachine can name any provider's kind.
 package capi

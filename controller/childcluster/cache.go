@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/go-logr/logr"
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -26,14 +25,14 @@ type Cache struct {
 	mu       sync.RWMutex
 	clusters map[ClusterKey]entry
 	handlers []NodeHandler
-	placed   []PlacedHandler
-	changed  []ConnectionHandler
+	agents   []ClusterHandler
+	changed  []ClusterHandler
 	// recheck enqueues a cluster for the Reconciler. It is nil before that has started.
 	recheck func(ClusterKey)
 }
 
-// ConnectionHandler is called when the result of Cache.Get changes for a cluster.
-type ConnectionHandler func(key ClusterKey)
+// ClusterHandler is called for a change in a cluster.
+type ClusterHandler func(key ClusterKey)
 
 type entry struct {
 	connection *Connection
@@ -56,26 +55,26 @@ func (c *Cache) OnNode(ctx context.Context, h NodeHandler) error {
 		if e.connection == nil {
 			continue
 		}
-		var nodes corev1.NodeList
-		if err := e.connection.Reader.List(ctx, &nodes); err != nil {
-			return fmt.Errorf("listing the Nodes of %s: %w", key, err)
+		nodes, err := e.connection.Nodes(ctx)
+		if err != nil {
+			return fmt.Errorf("child cluster %s: %w", key, err)
 		}
-		for i := range nodes.Items {
-			h(key, nil, &nodes.Items[i])
+		for _, node := range nodes {
+			h(key, nil, node)
 		}
 	}
 	return nil
 }
 
-// OnPlaced adds a handler for the Namespace and the ConfigMaps that Connection.Reader serves.
-func (c *Cache) OnPlaced(h PlacedHandler) {
+// OnAgentObjects adds a handler for changes of Connection.AgentObjects.
+func (c *Cache) OnAgentObjects(h ClusterHandler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.placed = append(c.placed, h)
+	c.agents = append(c.agents, h)
 }
 
-// OnConnection adds a handler for clusters that are connected or lost.
-func (c *Cache) OnConnection(h ConnectionHandler) {
+// OnConnection adds a handler for changes of the result of Get.
+func (c *Cache) OnConnection(h ClusterHandler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.changed = append(c.changed, h)
@@ -185,16 +184,16 @@ func (c *Cache) notifyConnection(key ClusterKey) {
 	}
 }
 
-func (c *Cache) notifyPlaced(key ClusterKey) {
+func (c *Cache) notifyAgentObjects(key ClusterKey) {
 	c.mu.RLock()
-	handlers := c.placed
+	handlers := c.agents
 	c.mu.RUnlock()
 	for _, h := range handlers {
 		h(key)
 	}
 }
 
-func (c *Cache) notify(key ClusterKey, old, node *corev1.Node) {
+func (c *Cache) notify(key ClusterKey, old, node *Node) {
 	c.mu.RLock()
 	handlers := c.handlers
 	c.mu.RUnlock()

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 )
@@ -21,7 +20,7 @@ func TestReconcile_ConnectsAgainAfterRestore(t *testing.T) {
 			defer queue.ShutDown()
 			require.NoError(t, f.enqueueRechecks(t.Context(), queue))
 			seen := make(chan struct{}, 10)
-			require.NoError(t, f.Cache.OnNode(t.Context(), func(ClusterKey, *corev1.Node, *corev1.Node) { seen <- struct{}{} }))
+			require.NoError(t, f.Cache.OnNode(t.Context(), func(ClusterKey, *Node, *Node) { seen <- struct{}{} }))
 			f.reconcile(t, "child")
 			before, _ := f.Cache.Get(keyOf("child"))
 			<-seen

@@ -37,11 +37,11 @@ const (
 
 // Connection is a connection to a child cluster.
 type Connection struct {
-	// Reader reads from the informer cache: Nodes, the Namespace 5spot-system, and in it the
+	// reader reads from the informer cache: Nodes, the Namespace 5spot-system, and in it the
 	// ConfigMaps with the label reclaim.LabelProjectedBy, each with only the fields that the
 	// controller needs. Only Nodes are synced from the start; a read of the others waits for their
 	// first list.
-	Reader client.Reader
+	reader client.Reader
 	// Client calls the API server, without client-side throttling. It supports the kinds of
 	// restMapper. Use it within Urgent or Do.
 	Client client.Client
@@ -67,7 +67,7 @@ type Connection struct {
 func newConnection(reader client.Reader, direct client.Client) *Connection {
 	running, cancel := context.WithCancel(context.Background())
 	return &Connection{
-		Reader: reader, Client: direct, running: running, cancel: cancel,
+		reader: reader, Client: direct, running: running, cancel: cancel,
 		slots: semaphore.NewWeighted(parallelWrites), evictions: semaphore.NewWeighted(parallelEvictions), marks: semaphore.NewWeighted(parallelWrites),
 	}
 }
@@ -108,7 +108,7 @@ func (c *Cache) connect(ctx context.Context, key ClusterKey, kubeconfig []byte) 
 	return connection, nil
 }
 
-// open creates the clients, and returns the informers behind Reader after the API server has
+// open creates the clients, and returns the informers behind reader after the API server has
 // answered.
 func (c *Connection) open(ctx context.Context, config *rest.Config) (cache.Cache, error) {
 	httpClient, err := newHTTPClient(c.running, config)
@@ -131,7 +131,7 @@ func (c *Connection) open(ctx context.Context, config *rest.Config) (cache.Cache
 	if err != nil {
 		return nil, fmt.Errorf("making informers: %w", err)
 	}
-	c.Reader = informers
+	c.reader = informers
 	return informers, nil
 }
 
@@ -154,8 +154,8 @@ func (c *Connection) start(ctx context.Context, log logr.Logger, key ClusterKey,
 	}
 	// A child cluster that refuses these lists is still one from which machines can be removed, so
 	// their first list is not awaited.
-	placed := c.placedEvents(key, to.notifyPlaced)
-	return errors.Join(watch(ctx, informers, &corev1.Namespace{}, placed), watch(ctx, informers, &corev1.ConfigMap{}, placed))
+	handler := c.agentObjectEvents(key, to.notifyAgentObjects)
+	return errors.Join(watch(ctx, informers, &corev1.Namespace{}, handler), watch(ctx, informers, &corev1.ConfigMap{}, handler))
 }
 
 func watch(ctx context.Context, informers cache.Cache, object client.Object, handler toolscache.ResourceEventHandler) error {
@@ -169,32 +169,37 @@ func watch(ctx context.Context, informers cache.Cache, object client.Object, han
 
 // NodeHandler is called for every change of a Node in a connected cluster. old is nil for a new
 // Node, new for a deleted one.
-type NodeHandler func(key ClusterKey, old, new *corev1.Node)
+type NodeHandler func(key ClusterKey, old, new *Node)
 
-// PlacedHandler is called when the Namespace or a ConfigMap that Connection.Reader serves was
-// added, changed or deleted.
-type PlacedHandler func(key ClusterKey)
+// AgentObjects returns the agents' Namespace, if it exists, and their ConfigMaps from the informer
+// cache. They must not be modified, and have only the fields that strip.go keeps.
+func (c *Connection) AgentObjects(ctx context.Context) ([]corev1.Namespace, []corev1.ConfigMap, error) {
+	var namespaces corev1.NamespaceList
+	var configs corev1.ConfigMapList
+	err := errors.Join(c.reader.List(ctx, &namespaces, client.UnsafeDisableDeepCopy), c.reader.List(ctx, &configs, client.UnsafeDisableDeepCopy))
+	return namespaces.Items, configs.Items, err
+}
 
 func (c *Connection) nodeEvents(key ClusterKey, notify NodeHandler) toolscache.ResourceEventHandler {
 	return toolscache.ResourceEventHandlerFuncs{
 		AddFunc: func(obj any) {
 			c.objects.Add(1)
-			notify(key, nil, obj.(*corev1.Node))
+			notify(key, nil, fromStripped(obj.(*corev1.Node)))
 		},
-		UpdateFunc: func(old, obj any) { notify(key, old.(*corev1.Node), obj.(*corev1.Node)) },
+		UpdateFunc: func(old, obj any) { notify(key, fromStripped(old.(*corev1.Node)), fromStripped(obj.(*corev1.Node))) },
 		DeleteFunc: func(obj any) {
 			c.objects.Add(-1)
 			if gone, ok := obj.(toolscache.DeletedFinalStateUnknown); ok {
 				obj = gone.Obj
 			}
 			if node, ok := obj.(*corev1.Node); ok {
-				notify(key, node, nil)
+				notify(key, fromStripped(node), nil)
 			}
 		},
 	}
 }
 
-func (c *Connection) placedEvents(key ClusterKey, notify PlacedHandler) toolscache.ResourceEventHandler {
+func (c *Connection) agentObjectEvents(key ClusterKey, notify ClusterHandler) toolscache.ResourceEventHandler {
 	return toolscache.ResourceEventHandlerFuncs{
 		AddFunc:    func(any) { c.objects.Add(1); notify(key) },
 		UpdateFunc: func(any, any) { notify(key) },

@@ -7,7 +7,7 @@
 // connected" is a state with a reason, not a failure, and Get never waits for a child cluster:
 //
 //	connection, err := cache.Get(childcluster.Key(sm)) // err fits a condition: its text is constant for one cause
-//	connection.Reader.Get(ctx, …)                      // Nodes, from memory
+//	node, err := connection.Node(ctx, name)            // from memory
 //	err = connection.Do(ctx, func(ctx context.Context) error {
 //		return connection.Client.Delete(ctx, pod)  // to the API server, at most 48 calls at once
 //	})
@@ -15,7 +15,6 @@
 //
 // A child cluster that is slow keeps its connection and its informers. One that is hostile fills
 // neither memory nor CPU: see the limits in limits.go, and strip.go for what is kept of a Node.
-// To read another annotation or label of a Node, add it there.
 //
 // # Tests
 //

@@ -36,13 +36,15 @@ func (f Fake) Lose(key ClusterKey, err error) {
 
 // NodeChanged calls the handlers of OnNode, as a watch event does. old is nil for a new Node, node
 // for a deleted one.
-func (f Fake) NodeChanged(key ClusterKey, old, node *corev1.Node) { f.notify(key, old, node) }
+func (f Fake) NodeChanged(key ClusterKey, old, node *corev1.Node) {
+	f.notify(key, NodeOf(old), NodeOf(node))
+}
 
-// PlacedChanged calls the handlers of OnPlaced.
-func (f Fake) PlacedChanged(key ClusterKey) { f.notifyPlaced(key) }
+// AgentObjectsChanged calls the handlers of OnAgentObjects.
+func (f Fake) AgentObjectsChanged(key ClusterKey) { f.notifyAgentObjects(key) }
 
-// FakeReader returns a Connection.Reader for a fake client: it knows the same objects and the same
-// parts of them as the informer caches.
+// FakeReader returns a reader for Connect: it knows the same objects and the same parts of them as
+// the informer caches.
 func FakeReader(c client.Reader) client.Reader { return fakeReader{c} }
 
 type fakeReader struct{ client.Reader }

@@ -15,3 +15,11 @@ func Moved(err error) bool {
 	cause, ok := apierrors.StatusCause(err, metav1.CauseTypeFieldValueInvalid)
 	return ok && cause.Field == "metadata.uid"
 }
+
+// IgnoreMoved returns nil if Moved is true, and otherwise err.
+func IgnoreMoved(err error) error {
+	if Moved(err) {
+		return nil
+	}
+	return err
+}

@@ -83,7 +83,7 @@ func TestReconcile_ConnectsAndDisconnects(t *testing.T) {
 	server := newAPIServer(t, node("ws-1"))
 	f := newFixture(t, scheduled("ws-1", "child"), secretFor("child", server.kubeconfig(t)))
 	seen := make(chan string, 10)
-	require.NoError(t, f.Cache.OnNode(t.Context(), func(_ ClusterKey, _, node *corev1.Node) { seen <- node.Name }))
+	require.NoError(t, f.Cache.OnNode(t.Context(), func(_ ClusterKey, _, node *Node) { seen <- node.Name }))
 	var connections []ClusterKey
 	f.Cache.OnConnection(func(key ClusterKey) { connections = append(connections, key) })
 
@@ -92,9 +92,9 @@ func TestReconcile_ConnectsAndDisconnects(t *testing.T) {
 	require.Equal(t, checkInterval, f.reconcile(t, "child"))
 	connection, err := f.Cache.Get(keyOf("child"))
 	require.NoError(t, err)
-	require.NoError(t, connection.Reader.Get(t.Context(), client.ObjectKey{Name: "ws-1"}, &corev1.Node{}))
+	require.NoError(t, connection.reader.Get(t.Context(), client.ObjectKey{Name: "ws-1"}, &corev1.Node{}))
 	for _, list := range []client.ObjectList{&corev1.NodeList{}, &corev1.ConfigMapList{}, &corev1.NamespaceList{}} {
-		require.NoError(t, connection.Reader.List(t.Context(), list))
+		require.NoError(t, connection.reader.List(t.Context(), list))
 	}
 	require.Equal(t, "ws-1", <-seen)
 	server.events <- node("ws-1")

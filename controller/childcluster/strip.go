@@ -3,6 +3,7 @@ package childcluster
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -42,7 +43,7 @@ const MachineNameLabel = "k0smotron.io/machine-name"
 const (
 	// maxField is the length of any other string of a Node, more than an API server accepts.
 	maxField = 320
-	// maxTaints is the number of taints that are kept of a Node.
+	// maxTaints is the number of taints that are kept of a Node, besides the controller's own.
 	maxTaints = 16
 )
 
@@ -57,7 +58,7 @@ func transform[T any](strip func(*T) *T) toolscache.TransformFunc {
 	}
 }
 
-// strippedNode returns a Node with only the fields that the controller reads.
+// strippedNode returns a Node with only the fields that fromStripped reads.
 func strippedNode(node *corev1.Node) *corev1.Node {
 	return &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{
@@ -80,9 +81,12 @@ func strippedNode(node *corev1.Node) *corev1.Node {
 
 func strippedTaints(taints []corev1.Taint) []corev1.Taint {
 	var kept []corev1.Taint
-	for _, t := range taints[:min(len(taints), maxTaints)] {
-		t.Key, t.Value, t.Effect = cut(t.Key, maxField), cut(t.Value, maxField), cut(t.Effect, maxField)
-		kept = append(kept, t)
+	for _, t := range taints {
+		own := IsOutOfService(t) && !slices.ContainsFunc(kept, IsOutOfService) || IsNotArmed(t) && !slices.ContainsFunc(kept, IsNotArmed)
+		if own || len(kept) < maxTaints {
+			t.Key, t.Value, t.Effect = cut(t.Key, maxField), cut(t.Value, maxField), cut(t.Effect, maxField)
+			kept = append(kept, t)
+		}
 	}
 	return kept
 }
@@ -90,7 +94,7 @@ func strippedTaints(taints []corev1.Taint) []corev1.Taint {
 func readyCondition(conditions []corev1.NodeCondition) []corev1.NodeCondition {
 	for _, c := range conditions {
 		if c.Type == corev1.NodeReady {
-			c.Status, c.Reason, c.Message = cut(c.Status, maxField), "", ""
+			c.Status, c.Reason, c.Message = cut(c.Status, maxField), "", cut(c.Message, reclaim.MaxReasonBytes)
 			return []corev1.NodeCondition{c}
 		}
 	}

@@ -32,7 +32,7 @@ func TestStripNode_KeepsWhatIsReadAndCutsWhatIsTooLong(t *testing.T) {
 	require.Equal(t, map[string]string{reclaim.LabelAgent: "enabled", MachineNameLabel: "ws-1"}, got.Labels)
 	require.Equal(t, node.Spec.ProviderID, got.Spec.ProviderID)
 	require.Equal(t, []corev1.UniqueVolumeName{"a"}, got.Status.VolumesInUse)
-	require.Equal(t, []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}, got.Status.Conditions)
+	require.Equal(t, []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Message: long[:reclaim.MaxReasonBytes]}}, got.Status.Conditions)
 	for _, key := range []string{reclaim.AnnotationRequested, reclaim.AnnotationReason, reclaim.AnnotationRequestedAt} {
 		require.Equal(t, node.Annotations[key], got.Annotations[key])
 	}

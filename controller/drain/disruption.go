@@ -82,7 +82,7 @@ func (d Disruption) patch(ctx context.Context, c client.Client, pod *metav1.Part
 
 // MarkRemaining sets the condition on the pods that a drain has left, before the clean-up of the
 // host kills them.
-func MarkRemaining(ctx context.Context, connection *childcluster.Connection, node *corev1.Node) error {
+func MarkRemaining(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node) error {
 	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
 	var group sync.WaitGroup
 	for i := range pods {

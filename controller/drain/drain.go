@@ -10,7 +10,6 @@ package drain
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,7 +17,6 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -32,20 +30,6 @@ const parallelEvictions = 8
 // webhook may need.
 const passTimeout = 20 * time.Second
 
-// Cordon sets spec.unschedulable of a Node. If another Node with the same name exists, it is not
-// changed; see childcluster.Moved.
-func Cordon(ctx context.Context, connection *childcluster.Connection, node *corev1.Node, on bool) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"unschedulable":%t}}`, node.UID, on)
-	target := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node.Name}}
-	err := connection.Do(ctx, func(ctx context.Context) error {
-		return connection.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, patch))
-	})
-	if err != nil {
-		return fmt.Errorf("setting spec.unschedulable of Node %s to %t: %w", node.Name, on, err)
-	}
-	return nil
-}
-
 // Pass requests the eviction of the Node's pods that are not terminating yet, and returns the pods
 // that remain. answer is called with the result of each eviction, from several goroutines.
 //
@@ -54,7 +38,7 @@ func Cordon(ctx context.Context, connection *childcluster.Connection, node *core
 // Unlike `kubectl drain` by default, it also evicts pods without a controller and pods with an
 // emptyDir. The machine is removed in any case, and pods that are not evicted end without their
 // grace period. Completed pods are ignored.
-func Pass(ctx context.Context, connection *childcluster.Connection, node *corev1.Node, rules []Rule, answer func(error)) (Left, error) {
+func Pass(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule, answer func(error)) (Left, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
 	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
@@ -65,7 +49,7 @@ func Pass(ctx context.Context, connection *childcluster.Connection, node *corev1
 	if err != nil {
 		return nil, err
 	}
-	due, waiting := selectPods(pods, namespaces, rules, IsSilent(node))
+	due, waiting := selectPods(pods, namespaces, rules, node.Silent)
 	var group errgroup.Group
 	group.SetLimit(parallelEvictions)
 	asked := make(Left, len(due))
@@ -76,7 +60,7 @@ func Pass(ctx context.Context, connection *childcluster.Connection, node *corev1
 		})
 	}
 	_ = group.Wait() // the results have the errors
-	return append(waiting, asked...).waitedFor(IsSilent(node)), nil
+	return append(waiting, asked...).waitedFor(node.Silent), nil
 }
 
 // evict requests the eviction of one pod.
@@ -89,22 +73,4 @@ func evict(ctx context.Context, connection *childcluster.Connection, pod *metav1
 	})
 	asked(err)
 	return answered(name, err)
-}
-
-// IsSilent reports whether the Node's kubelet has not reported for so long that the Node is
-// NotReady with status Unknown, as after the workstation was switched off. Such a kubelet ends no
-// pod, so terminating pods are not waited for.
-func IsSilent(node *corev1.Node) bool {
-	_, silent := SilentSince(node)
-	return silent
-}
-
-// SilentSince returns when IsSilent became true.
-func SilentSince(node *corev1.Node) (since time.Time, silent bool) {
-	for _, condition := range node.Status.Conditions {
-		if condition.Type == corev1.NodeReady {
-			return condition.LastTransitionTime.Time, condition.Status == corev1.ConditionUnknown
-		}
-	}
-	return time.Time{}, false
 }

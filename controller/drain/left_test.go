@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -86,14 +85,6 @@ func TestLeft_WaitedFor(t *testing.T) {
 	all := func() Left { return Left{pod("a", refused, "x"), pod("b", leaving, ""), pod("c", gone, "")} }
 	require.Equal(t, Left{pod("a", refused, "x"), pod("b", leaving, "")}, all().waitedFor(false))
 	require.Equal(t, Left{pod("a", refused, "x")}, all().waitedFor(true), "without a kubelet, b keeps terminating")
-}
-
-func TestIsSilent(t *testing.T) {
-	for status, want := range map[corev1.ConditionStatus]bool{corev1.ConditionTrue: false, corev1.ConditionFalse: false, corev1.ConditionUnknown: true} {
-		node := &corev1.Node{Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: status}}}}
-		require.Equal(t, want, IsSilent(node), status)
-	}
-	require.False(t, IsSilent(&corev1.Node{}), "the kubelet has not reported yet")
 }
 
 func TestLeft_RequeueAfter(t *testing.T) {

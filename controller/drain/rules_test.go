@@ -121,7 +121,7 @@ func TestPass_SelectsByNamespace(t *testing.T) {
 	require.NoError(t, err)
 
 	rules := []Rule{{Behavior: Skip, Pods: []PodSelector{selecting("", "stage=prod")}}}
-	left, err := Pass(t.Context(), connection, node, rules, func(err error) { require.NoError(t, err) })
+	left, err := Pass(t.Context(), connection, childcluster.NodeOf(node), rules, func(err error) { require.NoError(t, err) })
 	require.NoError(t, err)
 	require.Equal(t, "terminating: test/app", left.String())
 	var pods corev1.PodList

@@ -13,13 +13,9 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
-// UsesVolumes reports whether the kubelet's last report had a mounted attachable volume. node may
-// be nil.
-func UsesVolumes(node *corev1.Node) bool { return node != nil && len(node.Status.VolumesInUse) > 0 }
-
 // DeletePodsWithVolumes ends the pods with volumes that a drain has left, so that the kubelet
 // unmounts their volumes before it is stopped.
-func DeletePodsWithVolumes(ctx context.Context, connection *childcluster.Connection, node *corev1.Node) error {
+func DeletePodsWithVolumes(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node) error {
 	with, _, err := podsByVolumes(ctx, connection, node)
 	if err != nil {
 		return err
@@ -28,7 +24,7 @@ func DeletePodsWithVolumes(ctx context.Context, connection *childcluster.Connect
 }
 
 // podsByVolumes lists the unfinished pods of a Node, with and without volumes outside the host.
-func podsByVolumes(ctx context.Context, connection *childcluster.Connection, node *corev1.Node) (with, without []metav1.PartialObjectMetadata, err error) {
+func podsByVolumes(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node) (with, without []metav1.PartialObjectMetadata, err error) {
 	var list corev1.PodList
 	selector := fields.AndSelectors(unfinished(), fields.OneTermEqualSelector("spec.nodeName", node.Name))
 	err = connection.Do(ctx, func(ctx context.Context) error {

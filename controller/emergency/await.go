@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/version"
 
@@ -68,15 +67,15 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, er
 		}
 		return 0, nil
 	}
-	if host.Silent && !drain.IsOutOfService(node) {
+	if host.Silent && !node.OutOfService {
 		err = ignoreGone(drain.TakeOutOfService(ctx, s.child, node, host.Off))
 	}
 	return hostprobe.Interval, errors.Join(err, r.storeHoldup(ctx, s, capi.Holdup{Reason: v1alpha1.ReasonHostAway, Message: host.Waiting, Stuck: true}))
 }
 
 // checkHost probes the host, unless its request or its kubelet proves that it is up.
-func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *corev1.Node) (hostprobe.Verdict, error) {
-	if s.reclaim != nil && (r.within(s.reclaim.RequestedAt, freshRequest) || node != nil && !drain.IsSilent(node)) {
+func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *childcluster.Node) (hostprobe.Verdict, error) {
+	if s.reclaim != nil && (r.within(s.reclaim.RequestedAt, freshRequest) || node != nil && !node.Silent) {
 		return hostprobe.Verdict{}, nil
 	}
 	machine, err := r.ownMachine(ctx, s.sm)
@@ -106,7 +105,7 @@ func (r *Reconciler) awaitConnection(_ context.Context, s *scope) (time.Duration
 // ends the wait only if the pods are not deleted, because then only the host can end them.
 func (r *Reconciler) awaitVolumes(ctx context.Context, s *scope) (time.Duration, error) {
 	if s.child != nil {
-		s.known.usesVolumes = drain.UsesVolumes(s.node(ctx))
+		s.known.usesVolumes = s.node(ctx).UsesVolumes()
 	} else if s.steps.PodsDeletedAt == nil {
 		return 0, nil
 	}
@@ -124,7 +123,7 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 	if node == nil || !r.within(s.steps.ObservedAt, r.PodKillWait) {
 		return 0, nil
 	}
-	kubelet, err := version.ParseGeneric(node.Status.NodeInfo.KubeletVersion)
+	kubelet, err := version.ParseGeneric(node.KubeletVersion)
 	stalls := err == nil && kubelet.LessThan(version.MajorMinor(1, 37))
 	if stalls && !r.hostKillsPods(ctx, s) && (s.cleared() != nil || s.podsAlive > 0) {
 		return pollInterval, nil

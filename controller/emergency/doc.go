@@ -4,8 +4,8 @@
 //	Node cordoned, pods deleted ─┐ (in parallel)
 //	record stored ───────────────┴→ Node deleted, Machine deleted → event → Machine gone → final status
 //
-// removal.go has the urgent part, and await.go the steps that wait. sweep.go handles Nodes that have
-// no Machine, or whose request is not handled.
+// removal.go has the urgent part, and await.go the steps that wait. Package orphan handles Nodes
+// that have no Machine.
 //
 // The record, status.reclaim or status.termination, is stored before the Node or Machine is
 // deleted. After a restart, a conflict or a lost watch event the removal continues from it. Every

@@ -134,7 +134,7 @@ func TestKillSwitch_CancelledWithoutConnectionRecordsCordon(t *testing.T) {
 			r := f.withHostOff(f.reconciler())
 			_, err := f.once(r)
 			require.NoError(t, err)
-			require.True(t, drain.IsOutOfService(f.storedNode()))
+			require.True(t, childcluster.NodeOf(f.storedNode()).OutOfService)
 			r = lose(f, r)
 			off := f.stored()
 			off.Spec.KillSwitch = false
@@ -164,7 +164,7 @@ func TestKillSwitch_ReleasesPodsAfterConnection(t *testing.T) {
 	}
 	require.True(t, exists(t, f.management, f.machine))
 	require.True(t, f.storedNode().Spec.Unschedulable, "the Node is not cordoned")
-	require.True(t, drain.IsOutOfService(f.storedNode()), "its pods and volumes are not released")
+	require.True(t, childcluster.NodeOf(f.storedNode()).OutOfService, "its pods and volumes are not released")
 	require.Zero(t, f.pods())
 }
 
@@ -223,7 +223,7 @@ func TestReconcile_DoesNotWaitForEvictions(t *testing.T) {
 	defer drains.Wait()
 	defer stop()
 	for n := range 10 {
-		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("other-%d", n)}}
+		node := &childcluster.Node{Name: fmt.Sprintf("other-%d", n)}
 		for p := range 10 {
 			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: fmt.Sprintf("other-%d-%d", n, p)}}
 			pod.Spec.NodeName = node.Name

@@ -151,7 +151,7 @@ func (f *fixture) reconcileUntilStable(r *Reconciler) error {
 		var result ctrl.Result
 		result, err = r.Reconcile(f.t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(f.sm)})
 		f.now = f.now.Add(max(result.RequeueAfter, time.Millisecond))
-		if err == nil && (result.RequeueAfter == 0 || result.RequeueAfter == strayInterval) {
+		if err == nil && result.RequeueAfter == 0 {
 			return nil
 		}
 		if errors.Is(err, errKilled) {

@@ -12,7 +12,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
 
@@ -28,7 +28,7 @@ func TestKillSwitch_WaitsForHostThatIsOff(t *testing.T) {
 	require.Zero(t, f.pods())
 	node := &corev1.Node{}
 	require.NoError(t, f.child.Get(t.Context(), client.ObjectKeyFromObject(f.node), node))
-	require.True(t, drain.IsOutOfService(node))
+	require.True(t, childcluster.NodeOf(node).OutOfService)
 	require.True(t, node.Spec.Unschedulable)
 	require.True(t, exists(t, f.management, f.machine))
 	require.True(t, meta.IsStatusConditionTrue(f.stored().Status.Conditions, v1alpha1.ConditionHostAway))
@@ -42,7 +42,7 @@ func TestKillSwitch_WaitsForHostThatIsOff(t *testing.T) {
 	f.reconcile(r)
 	require.Nil(t, f.stored().Status.Termination, "spec.killSwitch is false again")
 	require.NoError(t, f.child.Get(t.Context(), client.ObjectKeyFromObject(f.node), node))
-	require.False(t, drain.IsOutOfService(node))
+	require.False(t, childcluster.NodeOf(node).OutOfService)
 	require.False(t, node.Spec.Unschedulable)
 	off = f.stored()
 	off.Spec.KillSwitch = true

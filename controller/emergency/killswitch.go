@@ -3,13 +3,14 @@ package emergency
 import (
 	"context"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
@@ -20,16 +21,16 @@ func (r *Reconciler) beginTermination(ctx context.Context, s *scope) (bool, erro
 	if err != nil || machine == nil {
 		return false, err
 	}
-	node, err := r.nodeName(ctx, s.sm, machine)
+	id, err := capi.ReadIdentity(ctx, r.Client, r.Version, s.sm, machine)
 	if err != nil {
 		return false, err
 	}
-	uid, err := s.nodeUID(ctx, node)
+	uid, err := s.nodeUID(ctx, id.Mapped)
 	if err != nil {
 		return false, err
 	}
-	s.steps = &v1alpha1.Removal{NodeName: node, NodeUID: uid, MachineUID: machine.GetUID(), ObservedAt: *r.now()}
-	ctrl.LoggerFrom(ctx).Info("Removing the machine, because spec.killSwitch is true", "node", node)
+	s.steps = &v1alpha1.Removal{NodeName: id.Mapped, NodeUID: uid, MachineUID: machine.GetUID(), ObservedAt: *r.now()}
+	ctrl.LoggerFrom(ctx).Info("Removing the machine, because spec.killSwitch is true", "node", id.Mapped)
 	return true, nil
 }
 
@@ -39,11 +40,11 @@ func (s *scope) nodeUID(ctx context.Context, name string) (types.UID, error) {
 	if name == "" || s.child == nil {
 		return "", nil
 	}
-	node := &corev1.Node{}
-	err := s.child.Urgent(ctx, func(ctx context.Context) error {
-		return s.child.Client.Get(ctx, types.NamespacedName{Name: name}, node)
-	})
-	return node.UID, missingNode(err, name)
+	node, err := s.child.LiveNode(ctx, name)
+	if node == nil {
+		return "", err
+	}
+	return node.UID, nil
 }
 
 // findNode looks for the Node if the kill switch was recorded without a connection to the child
@@ -56,12 +57,12 @@ func (r *Reconciler) findNode(ctx context.Context, s *scope) {
 	if err != nil || machine == nil {
 		return
 	}
-	name, err := r.nodeName(ctx, s.sm, machine)
+	id, err := capi.ReadIdentity(ctx, r.Client, r.Version, s.sm, machine)
 	if err != nil {
 		return
 	}
-	if uid, err := s.nodeUID(ctx, name); err == nil {
-		s.steps.NodeName, s.steps.NodeUID = name, uid
+	if uid, err := s.nodeUID(ctx, id.Mapped); err == nil {
+		s.steps.NodeName, s.steps.NodeUID = id.Mapped, uid
 	}
 }
 
@@ -74,9 +75,7 @@ func (s *scope) isCancelled() bool {
 // cancelTermination keeps the machine in its cluster.
 func (r *Reconciler) cancelTermination(ctx context.Context, s *scope) error {
 	if s.onChild() {
-		node := &corev1.Node{}
-		node.Name, node.UID = s.steps.NodeName, s.steps.NodeUID
-		err := drain.ReturnToService(ctx, s.child, node, false)
+		err := drain.ReturnToService(ctx, s.child, &childcluster.Node{Name: s.steps.NodeName, UID: s.steps.NodeUID}, false)
 		if apierrors.IsNotFound(err) {
 			s.steps.NodeDeletedAt = r.now() // too late: the retry continues the removal
 			return err

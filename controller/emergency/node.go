@@ -7,22 +7,16 @@ import (
 	"sync"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
 // headStartLimit is the longest time by which a slow management cluster can delay the deletes of pods.
 const headStartLimit = 250 * time.Millisecond
 
 // onChild reports whether there is a Node to remove and a connection to its cluster. If the cluster
-// is unreachable, deleteStrayNode removes the Node later.
+// is unreachable, package orphan removes the Node later.
 func (s *scope) onChild() bool { return s.child != nil && s.steps.NodeUID != "" }
 
 // handleNewNode repeats the steps for a Node that the host has registered since the first one was
@@ -31,9 +25,8 @@ func (r *Reconciler) handleNewNode(ctx context.Context, s *scope) {
 	if !s.onChild() || s.steps.NodeDeletedAt == nil {
 		return
 	}
-	node := &corev1.Node{}
-	err := s.child.Reader.Get(ctx, types.NamespacedName{Name: s.steps.NodeName}, node)
-	if err != nil || node.UID == s.steps.NodeUID {
+	node, _ := s.child.Node(ctx, s.steps.NodeName)
+	if node == nil || node.UID == s.steps.NodeUID {
 		return
 	}
 	if own, err := r.ownsNode(ctx, s.sm, node.Name); err != nil || !own {
@@ -52,7 +45,7 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) (wait func() e
 		return func() error { return nil }
 	}
 	headStart, end := context.WithTimeout(ctx, headStartLimit)
-	if s.recorded || drain.UsesVolumes(s.node(ctx)) || !r.hostKillsPods(ctx, s) {
+	if s.recorded || s.node(ctx).UsesVolumes() || !r.hostKillsPods(ctx, s) {
 		end()
 	}
 	var group sync.WaitGroup
@@ -74,7 +67,7 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 	if s.steps.CordonedAt != nil {
 		return nil
 	}
-	if err := ignoreGone(s.setUnschedulable(ctx, "true")); err != nil {
+	if err := ignoreGone(s.child.PatchNode(ctx, s.steps.NodeName, s.steps.NodeUID, childcluster.NodePatch{Unschedulable: new(true)})); err != nil {
 		return fmt.Errorf("cordoning Node %s: %w", s.steps.NodeName, err)
 	}
 	s.steps.CordonedAt = r.now()
@@ -86,76 +79,32 @@ func (r *Reconciler) undoCordon(ctx context.Context, s *scope) error {
 	if !s.onChild() {
 		return nil
 	}
-	return ignoreGone(s.setUnschedulable(ctx, "null"))
-}
-
-// setUnschedulable patches spec.unschedulable of the Node. The UID prevents a change of a later
-// Node with the same name.
-func (s *scope) setUnschedulable(ctx context.Context, value string) error {
-	node := &corev1.Node{}
-	node.Name = s.steps.NodeName
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"unschedulable":%s}}`, s.steps.NodeUID, value)
-	return s.child.Urgent(ctx, func(ctx context.Context) error {
-		return s.child.Client.Patch(ctx, node, client.RawPatch(types.StrategicMergePatchType, patch))
-	})
+	return ignoreGone(s.child.PatchNode(ctx, s.steps.NodeName, s.steps.NodeUID, childcluster.NodePatch{Unschedulable: new(false)}))
 }
 
 // node returns the Node that is being removed from the informer cache, or nil if it is not there.
-func (s *scope) node(ctx context.Context) *corev1.Node {
-	node := &corev1.Node{}
-	if !s.onChild() || s.child.Reader.Get(ctx, types.NamespacedName{Name: s.steps.NodeName}, node) != nil || node.UID != s.steps.NodeUID {
-		return nil
+func (s *scope) node(ctx context.Context) *childcluster.Node {
+	if s.onChild() {
+		if node, _ := s.child.Node(ctx, s.steps.NodeName); node != nil && node.UID == s.steps.NodeUID {
+			return node
+		}
 	}
-	return node
+	return nil
 }
 
 func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 	if !s.onChild() || s.steps.NodeDeletedAt != nil {
 		return nil
 	}
-	if err := deleteNode(ctx, s.child, s.steps.NodeName, s.steps.NodeUID); err != nil {
+	if err := s.child.DeleteNode(ctx, s.steps.NodeName, s.steps.NodeUID); err != nil {
 		return err
 	}
 	s.steps.NodeDeletedAt = r.now()
 	return nil
 }
 
-// deleteNode deletes the Node with that name and UID. It returns nil if that Node no longer exists.
-func deleteNode(ctx context.Context, child *childcluster.Connection, name string, uid types.UID) error {
-	node := &corev1.Node{}
-	node.Name = name
-	err := child.Urgent(ctx, func(ctx context.Context) error {
-		return child.Client.Delete(ctx, node, client.Preconditions{UID: &uid})
-	})
-	if ignoreGone(err) != nil {
-		return fmt.Errorf("deleting Node %s: %w", name, err)
-	}
-	return nil
-}
-
-// ownsNode reports whether a Node can belong to the ScheduledMachine: it has the Machine's name, or
-// hosts keep their names, and no other Machine claims it.
+// ownsNode reports whether a Node can belong to the ScheduledMachine.
 func (r *Reconciler) ownsNode(ctx context.Context, sm *v1alpha1.ScheduledMachine, node string) (bool, error) {
 	machines, err := capi.ListMachines(ctx, r.Client, r.Version, sm.Namespace)
-	if err != nil {
-		return false, err
-	}
-	claimed := false
-	for i := range machines {
-		if !claims(&machines[i], node) {
-			continue
-		}
-		if machines[i].GetName() != sm.Name || !capi.OwnedBy(&machines[i], sm) {
-			return false, nil
-		}
-		claimed = true
-	}
-	return claimed || node == sm.Name, nil
-}
-
-// claims reports whether a Machine has the name of a Node or is mapped to it. The mapping is ignored
-// for a Machine whose Node must have its name: it is wrong if two Machines have the same address.
-func claims(machine *unstructured.Unstructured, node string) bool {
-	mapped, _ := capi.NodeRef(machine)
-	return machine.GetName() == node || mapped == node && machine.GetAnnotations()[v1alpha1.SystemHostnameAnnotation] != "false"
+	return err == nil && capi.MayOwn(sm, node, machines), err
 }

@@ -21,7 +21,7 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 	if s.steps.PodsGoneAt != nil {
 		return nil
 	}
-	if !r.within(s.steps.ObservedAt, forceDelay) && !drain.UsesVolumes(s.node(ctx)) {
+	if !r.within(s.steps.ObservedAt, forceDelay) && !s.node(ctx).UsesVolumes() {
 		return r.forcePods(ctx, s)
 	}
 	all, err := childcluster.PodsOnNode(ctx, s.child, s.steps.NodeName)

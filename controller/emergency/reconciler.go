@@ -90,7 +90,7 @@ func (r *Reconciler) Controller() setup.Controller {
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
 			{Object: capi.EmptyMachine(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(capi.MachineOwner)},
 		},
-		Sources: []source.Source{urgent(queueing.NodeSource(r.Client, r.Children, requestChanged)), queueing.ConnectionSource(r.Client, r.Children), source.Func(r.enqueueAll)},
+		Sources: []source.Source{urgent(queueing.NodeSource(r.Client, r.Children, RequestChanged)), queueing.ConnectionSource(r.Client, r.Children), source.Func(r.enqueueAll)},
 		Options: controller.Options{
 			NeedLeaderElection:      new(false),
 			MaxConcurrentReconciles: workers,
@@ -123,12 +123,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 	s := r.scope(ctx, sm)
 	if s.steps == nil {
-		begun, err := r.begin(ctx, s)
-		if err != nil {
+		if begun, err := r.begin(ctx, s); err != nil || !begun {
 			return ctrl.Result{}, err
-		}
-		if !begun {
-			return r.deleteStrayNode(ctx, s)
 		}
 	}
 	return r.remove(ctx, s)

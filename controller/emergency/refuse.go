@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -47,14 +45,14 @@ func (f refusal) cause(sm *v1alpha1.ScheduledMachine) string {
 	case ignored:
 		return "spec.killIfCommands is empty, so nothing was removed"
 	case unowned:
-		return "nothing was removed. " + ownershipFault(sm)
+		return "nothing was removed. " + OwnershipFault(sm)
 	}
 	return "removals are suspended (--suspend-eject), so nothing was removed yet"
 }
 
-// ownershipFault returns the message of package scheduledmachine about a Machine or Node that may
+// OwnershipFault returns the message of package scheduledmachine about a Machine or Node that may
 // not belong to the ScheduledMachine.
-func ownershipFault(sm *v1alpha1.ScheduledMachine) string {
+func OwnershipFault(sm *v1alpha1.ScheduledMachine) string {
 	if mismatch := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionNodeIdentityMismatch); mismatch != nil {
 		return mismatch.Message
 	}
@@ -121,11 +119,9 @@ func answered(last *v1alpha1.ReclaimStatus, node types.UID, request reclaim.Requ
 }
 
 // clearAnnotations removes the request from a Node.
-func clearAnnotations(ctx context.Context, child *childcluster.Connection, node *corev1.Node) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:null,%q:null,%q:null}}}`,
-		node.UID, reclaim.AnnotationRequested, reclaim.AnnotationReason, reclaim.AnnotationRequestedAt)
-	err := child.Urgent(ctx, func(ctx context.Context) error {
-		return child.Client.Patch(ctx, node.DeepCopy(), client.RawPatch(types.MergePatchType, patch))
+func clearAnnotations(ctx context.Context, child *childcluster.Connection, node *childcluster.Node) error {
+	err := child.PatchNode(ctx, node.Name, node.UID, childcluster.NodePatch{
+		Annotations: map[string]any{reclaim.AnnotationRequested: nil, reclaim.AnnotationReason: nil, reclaim.AnnotationRequestedAt: nil},
 	})
 	if ignoreGone(err) != nil {
 		return fmt.Errorf("clearing the request on Node %s: %w", node.Name, err)

@@ -76,7 +76,7 @@ func (r *Reconciler) yields(s *scope) bool {
 }
 
 // completesDespite reports whether the Machine no longer exists although a step on the child
-// cluster failed. deleteStrayNode retries that step.
+// cluster failed. Package orphan retries that step.
 func (r *Reconciler) completesDespite(ctx context.Context, s *scope, failure error) bool {
 	machine, err := r.recordedMachine(ctx, s)
 	if !s.recorded || err != nil || machine != nil {

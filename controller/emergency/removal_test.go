@@ -277,11 +277,7 @@ func TestReconcile_UnreachableChildDelaysMachineForPodKillWait(t *testing.T) {
 	f.children.Lose(childcluster.Key(f.sm), errors.New("the API server does not answer"))
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	require.False(t, exists(t, f.management, f.machine))
-	require.True(t, exists(t, f.child, f.node))
-
-	f.children.Connect(childcluster.Key(f.sm), f.child, f.child)
-	require.NoError(t, f.reconcileUntilStable(f.reconciler()), "the Node is deleted when its cluster is reachable again")
-	f.removed()
+	require.True(t, exists(t, f.child, f.node), "package orphan deletes it later")
 }
 
 func TestReconcile_RequestDoesNotNeedNodeRef(t *testing.T) {
@@ -321,54 +317,6 @@ func TestReconcile_ForgedRecordDoesNotReachAnotherMachine(t *testing.T) {
 	require.True(t, exists(t, f.management, f.machine))
 }
 
-func TestDeleteStrayNode(t *testing.T) {
-	for name, tt := range map[string]struct {
-		change func(*fixture)
-		stays  bool
-		retry  bool
-	}{
-		"no Machine": {func(*fixture) {}, false, false},
-		"held out":   {func(f *fixture) { f.sm.Status.Reclaim = heldSince(f.now) }, false, false},
-		"host that keeps its host name": {func(f *fixture) {
-			f.node.Name, f.node.Status.NodeInfo.MachineID = "desk-7", "id-7"
-			f.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: "desk-7", MachineID: "id-7"}
-		}, false, false},
-		"another host with that name": {func(f *fixture) {
-			f.node.Name, f.node.Status.NodeInfo.MachineID = "desk-7", "id-8"
-			f.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: "desk-7", MachineID: "id-7"}
-		}, true, false},
-		"restored without a status": {func(f *fixture) { f.sm.Status = v1alpha1.ScheduledMachineStatus{} }, false, false},
-		"restored just now": {func(f *fixture) {
-			f.sm.Status, f.sm.CreationTimestamp = v1alpha1.ScheduledMachineStatus{}, metav1.NewTime(f.now)
-		}, true, true},
-		"paused Cluster": {func(f *fixture) {
-			require.NoError(f.t, unstructured.SetNestedField(f.cluster.Object, true, "spec", "paused"))
-		}, true, true},
-		"no Cluster":              {func(f *fixture) { f.cluster = nil }, true, true},
-		"Node of another machine": {func(f *fixture) { f.node.Name = "ws-2" }, true, false},
-		"claimed by another ScheduledMachine": {func(f *fixture) {
-			f.machine = f.machine.DeepCopy()
-			f.machine.SetName("ws-2")
-		}, true, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, func(f *fixture) {
-				machine := f.machine
-				f.machine, f.node.Annotations = nil, nil
-				f.node.Labels = map[string]string{childcluster.MachineNameLabel: f.sm.Name}
-				if name == "claimed by another ScheduledMachine" {
-					f.machine = machine
-				}
-				tt.change(f)
-			})
-			result, err := f.reconciler().Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(f.sm)})
-			require.NoError(t, err)
-			require.Equal(t, tt.retry, result.RequeueAfter == strayInterval)
-			require.Equal(t, tt.stays, exists(t, f.child, f.node))
-		})
-	}
-}
-
 func heldSince(at time.Time) *v1alpha1.ReclaimStatus {
 	return &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{NodeName: "ws-1", MachineUID: "m-0", MachineGoneAt: microtime(at)}}
 }
@@ -403,7 +351,7 @@ func TestReconcile_CompletesWithoutRefusedSteps(t *testing.T) {
 	f.children.Connect(childcluster.Key(f.sm), f.child, f.child.Writes(refuse))
 	r := f.reconciler()
 	r.Client = f.management.Writes(refuse)
-	_ = f.reconcileUntilStable(r) // deleteStrayNode keeps trying
+	require.NoError(t, f.reconcileUntilStable(r))
 	require.True(t, f.stored().Status.Reclaim.Complete())
 	require.False(t, exists(t, f.management, f.machine))
 }

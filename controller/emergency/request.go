@@ -5,25 +5,21 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
-	"fmt"
 
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 // finding is a Machine, its Node, and the Node's request.
 type finding struct {
 	machine *unstructured.Unstructured
-	node    *corev1.Node
+	node    *childcluster.Node
 	request reclaim.Request
 	// unowned reports whether the Node or its Machine may belong to another ScheduledMachine.
 	unowned bool
@@ -54,15 +50,12 @@ func (r *Reconciler) beginReclaim(ctx context.Context, s *scope) (bool, error) {
 // confirm reads the request from the API server. With a stale cache, a machine could be removed for
 // a request that was cleared.
 func (r *Reconciler) confirm(ctx context.Context, s *scope, found finding) (bool, error) {
-	node := &corev1.Node{}
-	err := s.child.Urgent(ctx, func(ctx context.Context) error {
-		return s.child.Client.Get(ctx, client.ObjectKeyFromObject(found.node), node)
-	})
-	if err != nil {
-		return false, missingNode(err, found.node.Name)
+	node, err := s.child.LiveNode(ctx, found.node.Name)
+	if node == nil {
+		return false, err
 	}
 	now := r.now()
-	request, asked := reclaim.RequestFrom(node.Annotations, now.Time)
+	request, asked := node.Request(now.Time)
 	switch {
 	case !asked || node.UID != found.node.UID:
 		return false, nil // its watch event is on the way
@@ -82,7 +75,7 @@ func (r *Reconciler) confirm(ctx context.Context, s *scope, found finding) (bool
 		Removal:     v1alpha1.Removal{NodeName: node.Name, NodeUID: node.UID, MachineUID: found.machine.GetUID(), ObservedAt: *now},
 		Reason:      request.Reason,
 		RequestedAt: *microtime(request.At),
-		ReturnsAt:   returnsAt(s.sm, found.machine.GetCreationTimestamp().Time, node.CreationTimestamp.Time, now.Time),
+		ReturnsAt:   returnsAt(s.sm, found.machine.GetCreationTimestamp().Time, node.Created, now.Time),
 	}
 	s.steps = s.reclaim.Removal.DeepCopy()
 	ctrl.LoggerFrom(ctx).Info("Emergency removal begins", "node", node.Name, "reason", request.Reason, "reclaim", s.reclaim.ID)
@@ -96,24 +89,18 @@ func (r *Reconciler) cachedRequest(ctx context.Context, s *scope) (found finding
 	if err != nil || found.machine == nil {
 		return found, false, err
 	}
-	mapped := ""
+	var id capi.Identity
 	if capi.OwnedBy(found.machine, s.sm) {
-		if mapped, err = r.nodeName(ctx, s.sm, found.machine); err != nil {
+		if id, err = capi.ReadIdentity(ctx, r.Client, r.Version, s.sm, found.machine); err != nil {
 			return found, false, err
 		}
 	}
-	name := cmp.Or(mapped, s.sm.Name)
-	found.node = &corev1.Node{}
-	if err := s.child.Reader.Get(ctx, types.NamespacedName{Name: name}, found.node); err != nil {
-		return found, false, missingNode(err, name)
+	if found.node, err = s.child.Node(ctx, cmp.Or(id.Mapped, s.sm.Name)); found.node == nil {
+		return found, false, err
 	}
-	found.request, asked = reclaim.RequestFrom(found.node.Annotations, r.Now())
-	if !asked || mapped != "" {
-		return found, asked, nil
-	}
-	own, err := r.ownsNode(ctx, s.sm, name)
-	found.unowned = !own || capi.KeepsHostname(s.sm, found.machine) // another host may have that name
-	return found, !found.unowned || ownershipFault(s.sm) != "", err
+	found.request, asked = found.node.Request(r.Now())
+	found.unowned = id.Mapped == "" && id.Expected == ""
+	return found, asked && (!found.unowned || OwnershipFault(s.sm) != ""), nil
 }
 
 // ownMachine returns the ScheduledMachine's Machine, or nil.
@@ -125,17 +112,6 @@ func (r *Reconciler) ownMachine(ctx context.Context, sm *v1alpha1.ScheduledMachi
 	return machine, nil
 }
 
-// nodeName returns the name of the Machine's Node, or "" if the Node may belong to another machine.
-// Package scheduledmachine reports that.
-func (r *Reconciler) nodeName(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (string, error) {
-	name, err := capi.ReadNodeName(ctx, r.Client, r.Version, sm, machine)
-	var mismatch *capi.MismatchError
-	if errors.As(err, &mismatch) {
-		return "", nil
-	}
-	return name, err
-}
-
 // idOf derives the id of a reclaim from the UIDs of the removed objects, so that a lost record gets
 // the same id again.
 func idOf(sm *v1alpha1.ScheduledMachine, found finding) string {
@@ -143,18 +119,10 @@ func idOf(sm *v1alpha1.ScheduledMachine, found finding) string {
 	return hex.EncodeToString(sum[:])[:10]
 }
 
-// requestChanged reports whether a Node event can change the request. Heartbeats do not.
-func requestChanged(old, node *corev1.Node) bool {
+// RequestChanged reports whether a Node event can change the request. Heartbeats do not.
+func RequestChanged(old, node *childcluster.Node) bool {
 	if old == nil || node == nil {
 		return true
 	}
-	return old.UID != node.UID || old.Annotations[reclaim.AnnotationRequested] != node.Annotations[reclaim.AnnotationRequested]
-}
-
-// missingNode returns nil if the Node does not exist, and otherwise wraps the error.
-func missingNode(err error, name string) error {
-	if err == nil || apierrors.IsNotFound(err) {
-		return nil
-	}
-	return fmt.Errorf("reading Node %s: %w", name, err)
+	return old.UID != node.UID || old.Requested != node.Requested
 }

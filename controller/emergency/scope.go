@@ -116,8 +116,6 @@ type remembered struct {
 	connectingAt metav1.MicroTime
 	// usesVolumes reports whether the Node had volumes in use when its cluster was last connected.
 	usesVolumes bool
-	// stray is the deletion of a Node that has come back without a Machine.
-	stray freeing
 }
 
 func (m *memory) of(name types.NamespacedName) *remembered {
@@ -149,14 +147,8 @@ func (r *remembered) newerThan(cached *v1alpha1.ScheduledMachine) bool {
 	return r.written != nil
 }
 
-// ignoreGone returns nil if err means that the object no longer exists, or that another object has
-// its name.
-func ignoreGone(err error) error {
-	if childcluster.Moved(err) {
-		return nil
-	}
-	return err
-}
+// ignoreGone returns nil if the object no longer exists, or another object has its name.
+func ignoreGone(err error) error { return childcluster.IgnoreMoved(err) }
 
 // parallel runs all functions at the same time and joins their errors.
 func parallel(all ...func() error) error {

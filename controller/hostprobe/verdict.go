@@ -6,14 +6,13 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 // Verdict is what is known about a host.
@@ -33,7 +32,7 @@ type Verdict struct {
 
 // Check probes the host of a ScheduledMachine and decides what follows from the result. machine and
 // node are nil if they do not exist.
-func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, node *corev1.Node, now time.Time) (Verdict, error) {
+func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
 	address, err := h.Away(ctx, sm, machine)
 	switch {
 	case err != nil || address == "":
@@ -45,11 +44,10 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 		return Verdict{}, nil
 	}
 	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address)}
-	if node != nil && drain.IsSilent(node) {
-		since, _ := drain.SilentSince(node)
-		verdict.Silent, verdict.Off = true, h.knownOff(sm, since, now)
-		if drain.UsesVolumes(node) && !verdict.Off && !drain.IsOutOfService(node) {
-			verdict.Waiting = waitingForVolumes(sm, since) + verdict.Waiting
+	if node != nil && node.Silent {
+		verdict.Silent, verdict.Off = true, h.knownOff(sm, node.Since, now)
+		if node.UsesVolumes() && !verdict.Off && !node.OutOfService {
+			verdict.Waiting = waitingForVolumes(sm, node.Since) + verdict.Waiting
 		}
 	}
 	return verdict, nil

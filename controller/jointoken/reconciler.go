@@ -117,11 +117,12 @@ func (r *Reconciler) used(ctx context.Context, machine *unstructured.Unstructure
 	if t.mapped.IsZero() {
 		t.mapped = r.Now()
 	}
-	node := &corev1.Node{}
-	connection, err := r.Children.Get(t.cluster)
-	registered := err == nil && connection.Reader.Get(ctx, client.ObjectKey{Name: name}, node) == nil &&
-		!node.CreationTimestamp.Time.Before(machine.GetCreationTimestamp().Time)
-	return registered || r.Now().Sub(t.mapped) >= olderNodeDelay
+	if connection, err := r.Children.Get(t.cluster); err == nil {
+		if node, _ := connection.Node(ctx, name); node != nil && !node.Created.Before(machine.GetCreationTimestamp().Time) {
+			return true
+		}
+	}
+	return r.Now().Sub(t.mapped) >= olderNodeDelay
 }
 
 // revoke reports whether the Secret of the token is gone.

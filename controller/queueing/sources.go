@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/source"
@@ -15,9 +14,9 @@ import (
 // NodeSource enqueues the ScheduledMachines whose Nodes changed, in every child cluster that is
 // connected now or later. matters filters the changes: old is nil for a new Node, new for a deleted
 // one. It should drop heartbeats.
-func NodeSource(scheduled client.Reader, children *childcluster.Cache, matters func(old, new *corev1.Node) bool) source.Source {
+func NodeSource(scheduled client.Reader, children *childcluster.Cache, matters func(old, new *childcluster.Node) bool) source.Source {
 	return source.Func(func(ctx context.Context, queue Queue) error {
-		return children.OnNode(ctx, func(key childcluster.ClusterKey, old, node *corev1.Node) {
+		return children.OnNode(ctx, func(key childcluster.ClusterKey, old, node *childcluster.Node) {
 			if !matters(old, node) {
 				return
 			}

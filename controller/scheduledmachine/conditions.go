@@ -113,20 +113,20 @@ func (s *scope) machineReady() verdict {
 }
 
 func (s *scope) nodeVerdict() verdict {
-	mismatch, reachable := s.condition(v1alpha1.ConditionNodeIdentityMismatch), s.condition(v1alpha1.ConditionChildClusterReachable)
+	reachable := s.condition(v1alpha1.ConditionChildClusterReachable)
 	switch {
-	case mismatch.status == metav1.ConditionTrue:
-		return no(v1alpha1.ReasonNodeIdentityMismatch, mismatch.message)
+	case s.identity.Mismatch != "":
+		return no(v1alpha1.ReasonNodeIdentityMismatch, s.identity.Mismatch)
 	case reachable.status == metav1.ConditionFalse:
 		return unknown(v1alpha1.ReasonNotConnected, reachable.message)
 	case s.nodeGone:
 		return no(v1alpha1.ReasonNodeGone, "The Node had registered, and no longer exists in the child cluster")
 	case s.node == nil:
 		return no(v1alpha1.ReasonWaitingForNode, "Waiting for the Node to join its cluster")
-	case !nodeReady(s.node):
+	case !s.node.Ready:
 		message := "The Node is not Ready; check that the host is on, and `kubectl describe node` in the child cluster"
-		if c := readyCondition(s.node); c != nil && c.Message != "" {
-			message = reclaim.CleanReason(c.Message) // untrusted
+		if s.node.Message != "" {
+			message += ". The Node reports: " + reclaim.CleanReason(s.node.Message) // untrusted
 		}
 		return no(v1alpha1.ReasonNodeNotReady, message)
 	}

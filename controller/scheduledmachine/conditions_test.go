@@ -20,6 +20,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 var noon = time.Date(2026, 4, 20, 12, 0, 0, 0, time.UTC)
@@ -49,12 +50,15 @@ const (
 	v1beta1Done = "{bootstrapReady: true, infrastructureReady: true}"
 )
 
+func nodeWith(ready corev1.ConditionStatus, message string) *corev1.Node {
+	return &corev1.Node{Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: ready, Message: message}}}}
+}
+
 // withNode adds a provisioned Machine and a Node.
 func (s *scope) withNode(t *testing.T, ready corev1.ConditionStatus, message string) *scope {
 	t.Helper()
 	s.withMachine(t, provisioned)
-	s.node = &corev1.Node{}
-	s.node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: ready, Message: message}}
+	s.node = childcluster.NodeOf(nodeWith(ready, message))
 	s.sm.Status.NodeRef = &v1alpha1.NodeReference{Name: "ws-1", UID: "n"}
 	return s
 }
@@ -204,13 +208,16 @@ func TestTaintConflict_KeptWhileNodeIsUnreadable(t *testing.T) {
 }
 
 func TestNodeMatters_IgnoresHeartbeats(t *testing.T) {
-	node := inSchedule().withNode(t, corev1.ConditionTrue, "").node
+	node := nodeWith(corev1.ConditionTrue, "")
+	matters := func(old, node *corev1.Node) bool {
+		return nodeMatters(childcluster.NodeOf(old), childcluster.NodeOf(node))
+	}
 	node.Status.VolumesInUse = []corev1.UniqueVolumeName{"kubernetes.io/csi/disk-1"}
 	beat := node.DeepCopy()
 	beat.ResourceVersion = "2"
 	beat.Status.Conditions[0].LastHeartbeatTime = metav1.NewTime(noon)
 	beat.Annotations = map[string]string{"volumes.kubernetes.io/controller-managed-attach-detach": "true"}
-	require.False(t, nodeMatters(node, beat))
+	require.False(t, matters(node, beat))
 	for name, change := range map[string]func(*corev1.Node){
 		"Ready":      func(n *corev1.Node) { n.Status.Conditions[0].Status = corev1.ConditionUnknown },
 		"taints":     func(n *corev1.Node) { n.Spec.Taints = []corev1.Taint{{Key: "a", Effect: "NoSchedule"}} },
@@ -220,8 +227,8 @@ func TestNodeMatters_IgnoresHeartbeats(t *testing.T) {
 	} {
 		changed := node.DeepCopy()
 		change(changed)
-		require.True(t, nodeMatters(node, changed), name)
+		require.True(t, matters(node, changed), name)
 	}
-	require.True(t, nodeMatters(nil, node))
-	require.True(t, nodeMatters(node, nil))
+	require.True(t, matters(nil, node))
+	require.True(t, matters(node, nil))
 }

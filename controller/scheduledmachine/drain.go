@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -100,7 +98,7 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wa
 // still have one when the drain times out. Without Node and kubelet, the attach/detach controller
 // would block the volumes for six minutes.
 func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
-	if s.drained == "" || !drain.UsesVolumes(s.node) || drain.IsOutOfService(s.node) {
+	if s.drained == "" || !s.node.UsesVolumes() || s.node.OutOfService {
 		return wait{}, nil
 	}
 	record, timedOut := s.sm.Status.Shutdown, s.drained == metrics.DrainTimedOut
@@ -148,21 +146,18 @@ func (r *Reconciler) countEviction(err error) {
 // cordon cordons the Node. Before that it records the cordon in the status, because a cordon by an
 // administrator is kept later.
 func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
-	if s.node.Spec.Unschedulable {
+	if s.node.Unschedulable {
 		return nil
 	}
-	live := &corev1.Node{}
-	err := s.child.Do(ctx, func(ctx context.Context) error {
-		return s.child.Client.Get(ctx, types.NamespacedName{Name: s.node.Name}, live)
-	})
-	if err != nil || live.Spec.Unschedulable {
+	live, err := s.child.LiveNode(ctx, s.node.Name)
+	if live == nil || live.Unschedulable {
 		return err
 	}
 	s.sm.Status.Shutdown.CordonedNodeUID = live.UID
 	if err := r.store(ctx, s); err != nil {
 		return err
 	}
-	return drain.Cordon(ctx, s.child, live, true)
+	return s.child.PatchNode(ctx, live.Name, live.UID, childcluster.NodePatch{Unschedulable: new(true)})
 }
 
 // drainEnd returns the time at which the drain times out, or the zero time if it has no limit.

@@ -6,17 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
 const (
@@ -100,7 +95,7 @@ func (r *Reconciler) diagnose(ctx context.Context, s *scope) (string, error) {
 // replaceable reports whether the Machine can be judged and deleted. Without bootstrap data its
 // deletion would never end. With a Node of another machine, Cluster API would delete that Node.
 func (s *scope) replaceable() bool {
-	return s.child != nil && capi.BootstrapDataReady(s.machine) && !s.nodeInDoubt()
+	return s.child != nil && capi.BootstrapDataReady(s.machine) && s.identity.Mismatch == ""
 }
 
 func (s *scope) works() bool { return s.hasReadyNode() && !s.unarmed() }
@@ -108,7 +103,7 @@ func (s *scope) works() bool { return s.hasReadyNode() && !s.unarmed() }
 func (s *scope) unarmed() bool {
 	check, _ := s.sm.AgentCheck()
 	return check != v1alpha1.AgentCheckOff && s.node != nil &&
-		(agentconfig.Tainted(s.node) || s.condition(v1alpha1.ConditionAgentReady).reason == v1alpha1.ReasonNotTainted)
+		(s.node.NotArmed || s.condition(v1alpha1.ConditionAgentReady).reason == v1alpha1.ReasonNotTainted)
 }
 
 // predatesAgentCheck reports whether an earlier version created the Machine, and no agent has
@@ -116,23 +111,22 @@ func (s *scope) unarmed() bool {
 func (s *scope) predatesAgentCheck() bool {
 	_, recent := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	check, _ := s.sm.AgentCheck()
-	return !recent && check == v1alpha1.AgentCheckAuto && s.node.Annotations[reclaim.AnnotationAgentState] == ""
+	return !recent && check == v1alpha1.AgentCheckAuto && s.node.AgentState == ""
 }
 
 // worksUnmapped reports whether the Node with the Machine's name works, although Cluster API has not
 // mapped it. Any other Node can cause that by registering with the same providerID.
 func (s *scope) worksUnmapped(ctx context.Context) bool {
-	node := &corev1.Node{}
+	node, _ := s.child.Node(ctx, s.identity.Expected)
 	provisioned, _ := capi.InfrastructureReady(s.machine)
-	return provisioned && s.state() == joining && !capi.KeepsHostname(s.sm, s.machine) &&
-		s.child.Reader.Get(ctx, client.ObjectKey{Name: s.sm.Name}, node) == nil && nodeReady(node) && !agentconfig.Tainted(node) &&
+	return provisioned && node != nil && node.Ready && !node.NotArmed &&
 		(len(s.sm.Spec.KillIfCommands) == 0 || s.condition(v1alpha1.ConditionAgentReady).status == metav1.ConditionTrue)
 }
 
 // expectsNode reports whether the host is up, so that its Node should become Ready.
 func (r *Reconciler) expectsNode(ctx context.Context, s *scope) (bool, error) {
 	switch {
-	case s.node != nil && !drain.IsSilent(s.node):
+	case s.node != nil && !s.node.Silent:
 		return true, nil
 	case s.host.Waiting != "" || s.worksUnmapped(ctx):
 		return false, nil

@@ -16,7 +16,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
 // join simulates the providers and the kubelet: the Machine gets a Ready Node.
@@ -90,7 +89,7 @@ func TestHost_OffWhenScheduleEnds(t *testing.T) {
 	d.power(false)
 	d.now = monday.Add(12 * time.Hour) // Tuesday, 8:00 in Zurich
 	d.reconcileUntilStable()
-	require.True(t, drain.IsOutOfService(d.node()))
+	require.True(t, childcluster.NodeOf(d.node()).OutOfService)
 	require.True(t, d.node().Spec.Unschedulable)
 	require.Equal(t, uid, d.machine().GetUID())
 	require.Contains(t, d.away(), "5spot.finos.org/abandon="+string(uid))
@@ -114,11 +113,11 @@ func TestHost_OnAfterScheduleOpensKeepsMachine(t *testing.T) {
 	d.reconcileUntilStable()
 	d.now = monday.Add(24 * time.Hour)
 	d.reconcileUntilStable()
-	require.True(t, drain.IsOutOfService(d.node()), "the host is still off")
+	require.True(t, childcluster.NodeOf(d.node()).OutOfService, "the host is still off")
 	require.NotEmpty(t, d.away(), "its age limits the wait")
 	d.power(true)
 	d.reconcileUntilStable()
-	require.False(t, drain.IsOutOfService(d.node()))
+	require.False(t, childcluster.NodeOf(d.node()).OutOfService)
 	require.False(t, d.node().Spec.Unschedulable)
 	require.Equal(t, uid, d.machine().GetUID())
 	require.Equal(t, v1alpha1.PhaseActive, d.stored().Status.Phase)

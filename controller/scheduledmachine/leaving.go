@@ -10,7 +10,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -36,7 +35,7 @@ func (s *scope) expeditedFrom() time.Time {
 	case !s.unarmed() || s.predatesAgentCheck():
 		return time.Time{}
 	}
-	since := []time.Time{s.since(v1alpha1.ConditionAgentReady), agentconfig.TaintedAt(s.node)}
+	since := []time.Time{s.since(v1alpha1.ConditionAgentReady), s.node.NotArmedSince}
 	return slices.MaxFunc(since, time.Time.Compare).Add(agentTimeout)
 }
 

@@ -2,14 +2,10 @@ package scheduledmachine
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -23,7 +19,7 @@ func cancelShutdown(ctx context.Context, s *scope) (wait, error) {
 	if s.sm.Status.Shutdown == nil {
 		return wait{}, s.returnRestoredNode(ctx)
 	}
-	if _, joined := capi.NodeRef(s.machine); joined && (s.child == nil || s.nodeInDoubt()) {
+	if _, joined := capi.NodeRef(s.machine); joined && (s.child == nil || s.identity.Mismatch != "") {
 		return wait{}, nil // retried when the child cluster is reachable and the Node's identity is clear
 	}
 	if s.node != nil {
@@ -39,25 +35,21 @@ func cancelShutdown(ctx context.Context, s *scope) (wait, error) {
 func (s *scope) uncordon(ctx context.Context) error {
 	ours := s.node.UID == s.sm.Status.Shutdown.CordonedNodeUID
 	switch {
-	case drain.IsOutOfService(s.node):
-		return drain.ReturnToService(ctx, s.child, s.node, s.node.Spec.Unschedulable && !ours)
+	case s.node.OutOfService:
+		return drain.ReturnToService(ctx, s.child, s.node, s.node.Unschedulable && !ours)
 	case ours:
-		return drain.Cordon(ctx, s.child, s.node, false)
+		return s.child.PatchNode(ctx, s.node.Name, s.node.UID, childcluster.NodePatch{Unschedulable: new(false)})
 	}
 	return nil
 }
 
 // returnRestoredNode returns a Node to service whose status.shutdown was lost in a restore.
 func (s *scope) returnRestoredNode(ctx context.Context) error {
-	if s.node == nil || !drain.IsOutOfService(s.node) {
+	if s.node == nil || !s.node.OutOfService {
 		return nil
 	}
-	live := &corev1.Node{} // the informer cache may lag behind an ordinary return
-	err := s.child.Do(ctx, func(ctx context.Context) error {
-		return s.child.Client.Get(ctx, client.ObjectKeyFromObject(s.node), live)
-	})
-	if err != nil || !drain.IsOutOfService(live) {
-		return client.IgnoreNotFound(err)
+	if live, err := s.child.LiveNode(ctx, s.node.Name); live == nil || !live.OutOfService {
+		return err // the informer cache lags behind an ordinary return
 	}
 	return drain.ReturnToService(ctx, s.child, s.node, false)
 }
@@ -83,21 +75,18 @@ func (r *Reconciler) markNode(ctx context.Context, s *scope) (wait, error) {
 		return wait{}, nil
 	}
 	stays := slices.Contains([]state{lent, unready, silent}, s.state())
-	unmarked := !s.paused() && stays && s.node.Annotations[v1alpha1.LentToAnnotation] != cluster
-	if !unmarked && s.node.Annotations[v1alpha1.UnclaimedAnnotation] == "" {
+	unmarked := !s.paused() && stays && s.node.LentTo != cluster
+	if !unmarked && s.node.Unclaimed == "" {
 		return wait{}, nil
 	}
-	uncordon := ""
-	if s.node.Annotations[v1alpha1.UnclaimedAnnotation] == childcluster.UnclaimedCordoned {
+	patch := childcluster.NodePatch{Annotations: map[string]any{v1alpha1.LentToAnnotation: cluster, v1alpha1.UnclaimedAnnotation: nil}}
+	if s.node.Unclaimed == childcluster.UnclaimedCordoned {
 		if !stays {
 			return wait{}, nil
 		}
-		uncordon = `,"spec":{"unschedulable":null}`
+		patch.Unschedulable = new(false)
 	}
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q,%q:null}}%s}`, s.node.UID, v1alpha1.LentToAnnotation, cluster, v1alpha1.UnclaimedAnnotation, uncordon)
-	err := s.child.Do(ctx, func(ctx context.Context) error {
-		return s.child.Client.Patch(ctx, s.node.DeepCopy(), client.RawPatch(types.MergePatchType, patch))
-	})
+	err := s.child.PatchNode(ctx, s.node.Name, s.node.UID, patch)
 	if err != nil && !childcluster.Moved(err) {
 		ctrl.LoggerFrom(ctx).Info("Annotating the Node failed", "node", s.node.Name, "reason", err.Error())
 		return wait{until: s.after(faultRetryInterval)}, nil

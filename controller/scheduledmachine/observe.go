@@ -2,20 +2,13 @@ package scheduledmachine
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
 func (s *scope) state() state { return decide(s.facts()) }
@@ -34,9 +27,9 @@ func (s *scope) facts() facts {
 		_, f.joined = capi.NodeRef(s.machine)
 	}
 	if s.node != nil {
-		f.outOfService = drain.IsOutOfService(s.node)
-		if since, silent := drain.SilentSince(s.node); silent {
-			f.silentFor = s.now.Sub(since)
+		f.outOfService = s.node.OutOfService
+		if s.node.Silent {
+			f.silentFor = s.now.Sub(s.node.Since)
 		}
 	}
 	return f
@@ -50,7 +43,7 @@ func (s *scope) clusterDeleted() bool {
 	return s.cluster != nil && s.cluster.GetDeletionTimestamp() != nil
 }
 
-func (s *scope) hasReadyNode() bool { return s.node != nil && nodeReady(s.node) }
+func (s *scope) hasReadyNode() bool { return s.node != nil && s.node.Ready }
 
 // readCluster reads the Cluster that the machine is lent to.
 func (r *Reconciler) readCluster(ctx context.Context, s *scope) (wait, error) {
@@ -89,15 +82,18 @@ func foreign(kind string, sm *v1alpha1.ScheduledMachine) error {
 		"%s %s exists and does not belong to this ScheduledMachine; rename the ScheduledMachine or delete that object", kind, key(sm))}
 }
 
-// readNode reads the Machine's Node, and sets the condition ChildClusterReachable.
-func (r *Reconciler) readNode(ctx context.Context, s *scope) (wait, error) {
+// readNode reads the Machine's Node, and sets the conditions ChildClusterReachable and
+// NodeIdentityMismatch.
+func (r *Reconciler) readNode(ctx context.Context, s *scope) (_ wait, err error) {
 	s.child, s.childErr = r.Children.Get(childcluster.Key(s.sm))
 	s.setReachable(s.childErr)
-	name, err := r.nodeName(ctx, s)
-	if err != nil {
-		return wait{}, err
+	if s.machine != nil {
+		if s.identity, err = capi.ReadIdentity(ctx, r.Client, r.Version, s.sm, s.machine); err != nil {
+			return wait{}, err
+		}
 	}
-	seen := s.sm.Status.NodeRef
+	s.setWhileTrue(v1alpha1.ConditionNodeIdentityMismatch, s.identity.Mismatch != "", v1alpha1.ReasonNodeNotOurs, s.identity.Mismatch)
+	name, seen := s.identity.Mapped, s.sm.Status.NodeRef
 	s.sm.Status.NodeRef = nil
 	if name == "" {
 		return wait{}, nil
@@ -108,43 +104,21 @@ func (r *Reconciler) readNode(ctx context.Context, s *scope) (wait, error) {
 		}
 		return wait{}, nil
 	}
-	node := &corev1.Node{}
-	if err := s.child.Reader.Get(ctx, types.NamespacedName{Name: name}, node); err != nil {
-		s.nodeGone = apierrors.IsNotFound(err)
-		return wait{}, ignoreNotFound(err, "reading Node "+name)
+	node, err := s.child.Node(ctx, name)
+	if node == nil {
+		s.nodeGone = err == nil
+		return wait{}, err
 	}
 	s.node = node
 	s.sm.Status.NodeRef = &v1alpha1.NodeReference{Name: name, UID: node.UID}
 	if seen != nil { // defaults of the API server; without them the status would always differ
 		s.sm.Status.NodeRef.APIVersion, s.sm.Status.NodeRef.Kind = seen.APIVersion, seen.Kind
 	}
-	s.sm.Status.ProviderID = node.Spec.ProviderID
-	if id := node.Status.NodeInfo.MachineID; id != "" && name != s.sm.Name {
+	s.sm.Status.ProviderID = node.ProviderID
+	if id := node.MachineID; id != "" && name != s.sm.Name {
 		s.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: name, MachineID: id}
 	}
 	return wait{}, nil
-}
-
-func (r *Reconciler) nodeName(ctx context.Context, s *scope) (string, error) {
-	if s.machine == nil {
-		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionNodeIdentityMismatch)
-		return "", nil
-	}
-	name, err := capi.ReadNodeName(ctx, r.Client, r.Version, s.sm, s.machine)
-	var mismatch *capi.MismatchError
-	if errors.As(err, &mismatch) {
-		s.set(v1alpha1.ConditionNodeIdentityMismatch, yes(v1alpha1.ReasonNodeNotOurs, mismatch.Fault))
-		return "", nil
-	}
-	meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionNodeIdentityMismatch)
-	return name, err
-}
-
-func ignoreNotFound(err error, doing string) error {
-	if err == nil || apierrors.IsNotFound(err) {
-		return nil
-	}
-	return fmt.Errorf("%s: %w", doing, err)
 }
 
 // readInfrastructure returns the Machine's infrastructure object from the API server, or nil.
@@ -154,9 +128,4 @@ func (r *Reconciler) readInfrastructure(ctx context.Context, s *scope) (*unstruc
 		return nil, nil //nolint:nilerr // creating it has reported the error
 	}
 	return capi.GetOwned(ctx, r.Live, s.sm, s.machine, object)
-}
-
-// nodeInDoubt reports whether the Machine is mapped to a Node that may belong to another machine.
-func (s *scope) nodeInDoubt() bool {
-	return s.condition(v1alpha1.ConditionNodeIdentityMismatch).status == metav1.ConditionTrue
 }

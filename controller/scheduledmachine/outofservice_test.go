@@ -36,7 +36,7 @@ func TestCancelShutdown_WaitsForConnection(t *testing.T) {
 		d.power(false)
 		d.now = monday.Add(12 * time.Hour)
 		d.reconcileUntilStable()
-		require.True(t, drain.IsOutOfService(d.node()))
+		require.True(t, childcluster.NodeOf(d.node()).OutOfService)
 		children := childcluster.Fake{Cache: d.reconciler.Children}
 		children.Disconnect(childcluster.Key(d.stored()))
 		d.now = monday.Add(24 * time.Hour)
@@ -45,7 +45,7 @@ func TestCancelShutdown_WaitsForConnection(t *testing.T) {
 		d.power(true)
 		d.reconcileUntilStable()
 		require.Equal(t, v1alpha1.PhaseActive, d.stored().Status.Phase)
-		require.False(t, drain.IsOutOfService(d.node()), "cordoned by an administrator: %t", cordoned)
+		require.False(t, childcluster.NodeOf(d.node()).OutOfService, "cordoned by an administrator: %t", cordoned)
 	}
 }
 
@@ -57,7 +57,7 @@ func TestCancelShutdown_ReturnsNodeOfCancelledKillSwitch(t *testing.T) {
 	d.power(false)
 	connection, err := d.reconciler.Children.Get(childcluster.Key(d.stored()))
 	require.NoError(t, err)
-	require.NoError(t, drain.TakeOutOfService(t.Context(), connection, d.node(), false))
+	require.NoError(t, drain.TakeOutOfService(t.Context(), connection, childcluster.NodeOf(d.node()), false))
 	sm := d.stored()
 	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: d.machine().GetUID(), StartedAt: microtime(d.now), CordonedNodeUID: d.node().UID}
 	require.NoError(t, d.management.Status().Update(t.Context(), sm))
@@ -67,6 +67,6 @@ func TestCancelShutdown_ReturnsNodeOfCancelledKillSwitch(t *testing.T) {
 	children.Connect(childcluster.Key(d.stored()), d.child, d.child)
 	d.power(true)
 	d.reconcileUntilStable()
-	require.False(t, drain.IsOutOfService(d.node()))
+	require.False(t, childcluster.NodeOf(d.node()).OutOfService)
 	require.False(t, d.node().Spec.Unschedulable)
 }

@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -26,7 +24,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/queueing"
@@ -219,26 +216,12 @@ func (r *Reconciler) affectedMachines(ctx context.Context, changed client.Object
 }
 
 // nodeMatters reports whether a Node event can change the status or the taints. Heartbeats do not.
-func nodeMatters(old, node *corev1.Node) bool {
+func nodeMatters(old, node *childcluster.Node) bool {
 	if old == nil || node == nil {
 		return true
 	}
-	return old.UID != node.UID || nodeReady(old) != nodeReady(node) || old.Spec.ProviderID != node.Spec.ProviderID ||
-		drain.IsSilent(old) != drain.IsSilent(node) || !equality.Semantic.DeepEqual(old.Spec.Taints, node.Spec.Taints) ||
-		old.Annotations[v1alpha1.UnclaimedAnnotation] != node.Annotations[v1alpha1.UnclaimedAnnotation] ||
-		len(old.Status.VolumesInUse) > 0 && len(node.Status.VolumesInUse) == 0 // awaitVolumes waits for that
-}
-
-func nodeReady(node *corev1.Node) bool {
-	condition := readyCondition(node)
-	return condition != nil && condition.Status == corev1.ConditionTrue
-}
-
-func readyCondition(node *corev1.Node) *corev1.NodeCondition {
-	for i := range node.Status.Conditions {
-		if node.Status.Conditions[i].Type == corev1.NodeReady {
-			return &node.Status.Conditions[i]
-		}
-	}
-	return nil
+	return old.UID != node.UID || old.Ready != node.Ready || old.ProviderID != node.ProviderID ||
+		old.Silent != node.Silent || !old.SameTaints(node) ||
+		old.Unclaimed != node.Unclaimed ||
+		old.UsesVolumes() && !node.UsesVolumes() // awaitVolumes waits for that
 }

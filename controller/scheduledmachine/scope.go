@@ -4,11 +4,11 @@ import (
 	"errors"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -26,17 +26,18 @@ type scope struct {
 	// Set by the observation. Objects that do not exist are nil.
 	schedule         schedule.Schedule
 	cluster, machine *unstructured.Unstructured
+	identity         capi.Identity
 	// child is nil while the child cluster is unreachable; childErr is then the cause.
 	child    *childcluster.Connection
 	childErr error
 	// nodeGone reports whether the Node had registered and no longer exists.
-	node     *corev1.Node
+	node     *childcluster.Node
 	nodeGone bool
 	taints   taintPlan
 
 	// Set by the steps of the state.
 	host     hostprobe.Verdict // by probeHost
-	taintErr error             // by applyTaints
+	taintErr error             // by planTaints and applyTaints
 	drained  metrics.Drain     // by drain, when it ends
 	// confirmed are the types of the conditions that were passed to confirm.
 	confirmed []string

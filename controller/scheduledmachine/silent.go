@@ -18,10 +18,10 @@ const (
 
 // watchSilence requeues the machine for the time at which its state becomes silent.
 func watchSilence(_ context.Context, s *scope) (wait, error) {
-	if s.node == nil || !drain.IsSilent(s.node) {
+	if s.node == nil || !s.node.Silent {
 		return wait{}, nil
 	}
-	return wait{until: s.after(silenceDelay - s.facts().silentFor)}, nil
+	return wait{until: s.node.Since.Add(silenceDelay)}, nil
 }
 
 // checkSilentHost releases the pods of a silent Node if its host does not answer either.
@@ -41,7 +41,7 @@ func (r *Reconciler) checkSilentHost(ctx context.Context, s *scope) (wait, error
 // releasePods takes the Node out of service if it is silent when the machine has to leave, and waits
 // for its host. A grace period or drain would have no effect without a kubelet.
 func (r *Reconciler) releasePods(ctx context.Context, s *scope) (wait, error) {
-	if s.node == nil || !drain.IsSilent(s.node) || s.clusterDeleted() {
+	if s.node == nil || !s.node.Silent || s.clusterDeleted() {
 		return wait{}, nil
 	}
 	away, err := r.probeHost(ctx, s)
@@ -52,7 +52,7 @@ func (r *Reconciler) releasePods(ctx context.Context, s *scope) (wait, error) {
 }
 
 func (r *Reconciler) takeOutOfService(ctx context.Context, s *scope) error {
-	if drain.IsOutOfService(s.node) {
+	if s.node.OutOfService {
 		return nil
 	}
 	if err := r.cordon(ctx, s); err != nil {

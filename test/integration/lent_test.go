@@ -21,7 +21,6 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
@@ -55,7 +54,7 @@ func TestLentMachine_FromJoinToReclaim(t *testing.T) {
 func testAgentTaint(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
 	awaitTaint := func(want bool) {
 		t.Helper()
-		require.Eventually(t, func() bool { return agentconfig.Tainted(childNode(t, l, sm.Name)) == want }, waitTimeout, poll)
+		require.Eventually(t, func() bool { return childcluster.NodeOf(childNode(t, l, sm.Name)).NotArmed == want }, waitTimeout, poll)
 	}
 	awaitTaint(true)
 	kubectl(t, l.Child, "taint node lent team=a:NoSchedule")

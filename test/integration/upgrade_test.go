@@ -18,7 +18,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/agentconfig"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/compat/released"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -155,7 +155,7 @@ func awaitProtected(t *testing.T, sm *v1alpha1.ScheduledMachine) {
 		status, node := read(t, shared, sm).Status, childNode(t, shared, sm.Name)
 		agent := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAgentReady)
 		require.True(c, status.Phase == v1alpha1.PhaseActive && agent != nil && agent.Status == "True" && agent.ObservedGeneration >= sm.Generation, "%+v", status)
-		require.True(c, node.UID != "" && !agentconfig.Tainted(node))
+		require.True(c, node.UID != "" && !childcluster.NodeOf(node).NotArmed)
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -151,7 +151,7 @@ func TestOutage_WaitsForVolumesOnlyIfTheControllerHasActed(t *testing.T) {
 			d.w.Pass(acts)
 			d.w.StopController()
 			d.await("the host is clean", d.Clean)
-			require.Equal(t, acts == 0, drain.UsesVolumes(d.Node()))
+			require.Equal(t, acts == 0, childcluster.NodeOf(d.Node()).UsesVolumes())
 		})
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/agentconfig"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -154,7 +154,7 @@ func TestNoAgent_DeadAgentLosesItsMachine(t *testing.T) {
 
 		d.Break(sim.AgentDead)
 		d.Break(sim.PodsStuck)
-		tainted := func() bool { return agentconfig.Tainted(d.Node()) }
+		tainted := func() bool { return childcluster.NodeOf(d.Node()).NotArmed }
 		d.w.Await("the Node is tainted", reclaim.RenewTimeout+time.Second, tainted)
 		require.Contains(t, d.Node().Spec.Taints, own)
 		d.w.KillLeader()

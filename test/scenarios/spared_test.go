@@ -59,3 +59,14 @@ func TestDrain_IsNotCutShortByANewList(t *testing.T) {
 		})
 	}
 }
+
+func TestOrphan_IsDeletedWhenItsClusterIsBack(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d desk) {
+		d.w.ChildDown()
+		d.w.Pass(time.Minute)
+		d.spec(specKill)
+		d.w.Await("the Machine is gone", time.Minute, func() bool { return d.Machine() == nil && d.Node() != nil })
+		d.w.ChildUp()
+		d.w.Await("the Node and its pods are gone", 2*time.Minute, func() bool { return d.nodeGone() && len(d.Pods()) == 0 })
+	})
+}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -112,9 +113,9 @@ func TestVolume_IsUnmountedBeforeNodeIsDeleted(t *testing.T) {
 			withLent(t, "", func(t *testing.T, d desk) {
 				d.runJobPod("writer", claimedDisk)
 				d.w.Pass(time.Duration(phase) * 3 * time.Second)
-				require.True(t, drain.UsesVolumes(d.Node()))
+				require.True(t, childcluster.NodeOf(d.Node()).UsesVolumes())
 				leave(d)
-				d.w.Await("the volume is free", 11*time.Minute, func() bool { return !drain.UsesVolumes(d.Node()) })
+				d.w.Await("the volume is free", 11*time.Minute, func() bool { return !childcluster.NodeOf(d.Node()).UsesVolumes() })
 				require.NotNil(t, d.Node())
 				d.w.Await("the Machine is deleted", time.Second, func() bool { return d.Machine().GetDeletionTimestamp() != nil })
 				require.Less(t, d.Beside(), 4*time.Second)
@@ -139,10 +140,12 @@ func TestOfficeOutage_DetachesNoVolume(t *testing.T) {
 		d.Break(sim.NoNetwork)
 		plain.Break(sim.NoNetwork)
 		d.spec(spec)
-		kept := func() bool { return !drain.IsOutOfService(d.Node()) && writer().Status.Phase == corev1.PodRunning }
-		d.w.Always("a short outage releases nothing", 10*time.Minute, func() bool { return kept() && !drain.IsOutOfService(plain.Node()) })
+		kept := func() bool {
+			return !childcluster.NodeOf(d.Node()).OutOfService && writer().Status.Phase == corev1.PodRunning
+		}
+		d.w.Always("a short outage releases nothing", 10*time.Minute, func() bool { return kept() && !childcluster.NodeOf(plain.Node()).OutOfService })
 		d.w.Always("the writer keeps its volume", time.Minute, kept)
-		require.True(t, drain.IsOutOfService(plain.Node()))
+		require.True(t, childcluster.NodeOf(plain.Node()).OutOfService)
 		require.True(t, d.Node().Spec.Unschedulable)
 		require.Equal(t, corev1.PodFailed, job().Status.Phase, "a pod without volumes moves on")
 		require.Equal(t, drain.HostSilent, disruptionOf(job()))
@@ -150,7 +153,7 @@ func TestOfficeOutage_DetachesNoVolume(t *testing.T) {
 
 		d.Repair(sim.NoNetwork)
 		plain.Repair(sim.NoNetwork)
-		d.await("the volume is free", func() bool { return !drain.UsesVolumes(d.Node()) })
+		d.await("the volume is free", func() bool { return !childcluster.NodeOf(d.Node()).UsesVolumes() })
 		require.NotNil(t, d.Node())
 		plain.AwaitLent(2 * time.Minute)
 		d.w.Await("the machine is lent or clean", 2*time.Minute, func() bool { return d.Schedulable() || d.Clean() })
@@ -162,7 +165,7 @@ func TestSilentHost_ReleasesVolumesWhenKnownToBeOff(t *testing.T) {
 	withDesk(t, func(t *testing.T, d desk) {
 		d.w.StartController(sim.Flags{AssumeHostOffAfter: 20 * time.Minute})
 		d.w.Lent(d.Name)
-		tainted := func() bool { return drain.IsOutOfService(d.Node()) }
+		tainted := func() bool { return childcluster.NodeOf(d.Node()).OutOfService }
 		d.runJobPod("first", claimedDisk)
 		d.PowerOff()
 		d.w.Pass(15 * time.Minute)
@@ -214,7 +217,7 @@ func TestVolume_IsUnmountedDespiteRestartOfController(t *testing.T) {
 		d.w.Pass(500 * time.Millisecond)
 		d.w.StartController(sim.Flags{})
 		d.w.Await("the Machine is deleted", 15*time.Second, func() bool { return d.Machine().GetDeletionTimestamp() != nil })
-		require.False(t, drain.UsesVolumes(d.Node()))
+		require.False(t, childcluster.NodeOf(d.Node()).UsesVolumes())
 	})
 }
 
@@ -238,7 +241,7 @@ func TestVolume_IsUnmountedBeforeNodeWithoutMachineIsDeleted(t *testing.T) {
 				d.request()
 				d.w.Await("the pods have ended", 4*time.Second, func() bool { return d.Containers() == 0 })
 			}
-			d.w.Await("the volume is free", 6*time.Minute, func() bool { return !drain.UsesVolumes(d.Node()) })
+			d.w.Await("the volume is free", 6*time.Minute, func() bool { return !childcluster.NodeOf(d.Node()).UsesVolumes() })
 			require.NotNil(t, d.Node())
 			require.True(t, d.Node().Spec.Unschedulable)
 			d.w.Await("the Node is gone", 2*time.Second, d.nodeGone)
@@ -252,7 +255,7 @@ func TestKillSwitch_DuringFailoverMarksJobAndFreesVolume(t *testing.T) {
 		d.w.KillLeader()
 		d.spec(specKill)
 		d.await("the Machine is deleted", d.machineDeleted)
-		require.False(t, drain.UsesVolumes(d.Node()))
+		require.False(t, childcluster.NodeOf(d.Node()).UsesVolumes())
 		require.Equal(t, drain.KillSwitch, disruptionOf(pod()))
 	})
 }
@@ -287,7 +290,7 @@ func TestVolume_StaysWithSilentNodeWithoutMachine(t *testing.T) {
 		restore := d.runWriterAfterBackup()
 		d.Break(sim.NoNetwork)
 		restore()
-		d.w.Always("the writer keeps its volume", time.Hour, func() bool { return drain.UsesVolumes(d.Node()) })
+		d.w.Always("the writer keeps its volume", time.Hour, func() bool { return childcluster.NodeOf(d.Node()).UsesVolumes() })
 		d.Repair(sim.NoNetwork)
 		d.w.Await("the host is clean", 7*time.Minute, d.Clean)
 	})
@@ -300,7 +303,7 @@ func TestReclaim_DeletesSilentNodeWithoutMachineDespiteVolume(t *testing.T) {
 		d.Break(sim.NoNetwork)
 		restore()
 		d.w.Pass(10 * time.Minute)
-		require.True(t, drain.IsSilent(d.Node()) && drain.UsesVolumes(d.Node()))
+		require.True(t, childcluster.NodeOf(d.Node()).Silent && childcluster.NodeOf(d.Node()).UsesVolumes())
 		d.request()
 		d.w.Await("the Node is gone", time.Second, d.nodeGone)
 	})

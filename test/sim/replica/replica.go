@@ -129,7 +129,7 @@ func (r *Replica) Connect() {
 			node, _ := change.New.(*corev1.Node)
 			r.children.NodeChanged(r.ChildKey, old, node)
 		case "ConfigMap", "Namespace":
-			r.children.PlacedChanged(r.ChildKey)
+			r.children.AgentObjectsChanged(r.ChildKey)
 		}
 	})
 	r.children.Connect(r.ChildKey, childcluster.FakeReader(r.child), apiserver.NewClient(r.Child, r.Transport(r, r.Child)))

@@ -1,4 +1,4 @@
-package emergency
+package orphan
 
 import (
 	"cmp"
@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -16,6 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
@@ -25,24 +25,23 @@ const waitingDelay = 10 * time.Second
 
 // reportWaiting counts the requests that wait, and updates the condition ReclaimWaiting of the
 // cluster's ScheduledMachines.
-func (w *sweeper) reportWaiting(ctx context.Context, key childcluster.ClusterKey, nodes []corev1.Node, seen *sightings) error {
-	machines, err := childcluster.MachinesOf(ctx, w.Client, key)
+func (r *Reconciler) reportWaiting(ctx context.Context, key childcluster.ClusterKey, nodes []*childcluster.Node, seen *sightings) error {
+	machines, err := childcluster.MachinesOf(ctx, r.Client, key)
 	if err != nil {
 		return err
 	}
 	before, waiting := seen.requested, map[string]string{}
 	seen.requested, seen.waiting = map[types.UID]time.Time{}, 0
-	for i := range nodes {
-		node := &nodes[i]
-		if !requests(node, nil) || seen.unclaimed[node.UID].isUnmounting() {
+	for _, node := range nodes {
+		if o := seen.orphans[node.UID]; !node.Requested || o != nil && o.unmounts {
 			continue
 		}
-		sm := w.ownerOf(ctx, key, node)
+		sm := r.reportedOn(ctx, key, node)
 		if !requests(node, sm) || sm != nil && (sm.Status.RemovalUnderWay() != nil || childcluster.Key(sm) != key) {
 			continue
 		}
-		seen.requested[node.UID] = cmp.Or(before[node.UID], w.Now())
-		if w.Now().Sub(seen.requested[node.UID]) < waitingDelay {
+		seen.requested[node.UID] = cmp.Or(before[node.UID], r.Now())
+		if r.Now().Sub(seen.requested[node.UID]) < waitingDelay {
 			continue
 		}
 		seen.waiting++
@@ -51,39 +50,39 @@ func (w *sweeper) reportWaiting(ctx context.Context, key childcluster.ClusterKey
 		}
 	}
 	for _, sm := range machines {
-		err = errors.Join(err, w.storeWaiting(ctx, sm, waiting[sm.Name]))
+		err = errors.Join(err, r.storeWaiting(ctx, sm, waiting[sm.Name]))
 	}
 	return err
 }
 
-// ownerOf returns the ScheduledMachine on which the request of a Node is reported, or nil.
-func (w *sweeper) ownerOf(ctx context.Context, key childcluster.ClusterKey, node *corev1.Node) *v1alpha1.ScheduledMachine {
-	if owners, _ := childcluster.OwnersOf(ctx, w.Client, key, node.Name); len(owners) == 1 {
+// reportedOn returns the ScheduledMachine on which the request of a Node is reported, or nil.
+func (r *Reconciler) reportedOn(ctx context.Context, key childcluster.ClusterKey, node *childcluster.Node) *v1alpha1.ScheduledMachine {
+	if owners, _ := childcluster.OwnersOf(ctx, r.Client, key, node.Name); len(owners) == 1 {
 		return owners[0]
 	}
-	return w.presumedOwner(ctx, key, node)
+	return r.presumedOwner(ctx, key, node)
 }
 
 // storeWaiting sets the condition, or removes it if node is "".
-func (w *sweeper) storeWaiting(ctx context.Context, cached *v1alpha1.ScheduledMachine, node string) error {
+func (r *Reconciler) storeWaiting(ctx context.Context, cached *v1alpha1.ScheduledMachine, node string) error {
 	if cached.Status.RemovalUnderWay() != nil || node == "" && meta.FindStatusCondition(cached.Status.Conditions, v1alpha1.ConditionReclaimWaiting) == nil {
 		return nil
 	}
 	sm := cached.DeepCopy()
 	if node == "" {
 		meta.RemoveStatusCondition(&sm.Status.Conditions, v1alpha1.ConditionReclaimWaiting)
-	} else if !meta.SetStatusCondition(&sm.Status.Conditions, w.waitingCondition(sm, node)) {
+	} else if !meta.SetStatusCondition(&sm.Status.Conditions, r.waitingCondition(sm, node)) {
 		return nil
 	}
-	if err := status.Patch(ctx, w.Client, sm, &cached.Status); client.IgnoreNotFound(err) != nil {
+	if err := status.Patch(ctx, r.Client, sm, &cached.Status); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("storing the condition %s of ScheduledMachine %s: %w", v1alpha1.ConditionReclaimWaiting, sm.Name, err)
 	}
 	return nil
 }
 
-func (w *sweeper) waitingCondition(sm *v1alpha1.ScheduledMachine, node string) metav1.Condition {
-	cause := cmp.Or(ownershipFault(sm), "the controller's log has the cause")
-	if w.Suspended {
+func (r *Reconciler) waitingCondition(sm *v1alpha1.ScheduledMachine, node string) metav1.Condition {
+	cause := cmp.Or(emergency.OwnershipFault(sm), "the controller's log has the cause")
+	if r.Suspended {
 		cause = "remove the controller's flag --suspend-eject"
 	}
 	return metav1.Condition{
