@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 func read(t *testing.T, file string, into any) {
@@ -98,7 +99,7 @@ func TestBootstrap_RejectsSpecThatIsNoObject(t *testing.T) {
 		sm.Spec.BootstrapSpec.Spec = runtime.RawExtension{Raw: []byte(raw)}
 		_, err := Bootstrap(sm)
 		require.ErrorContains(t, err, "spec.bootstrapSpec.spec: must be an object, the spec of the K0sWorkerConfig to create, for example", raw)
-		require.False(t, UsesSystemHostname(sm))
+		require.False(t, k0smotron.UsesSystemHostname(sm))
 
 		sm.Spec.InfrastructureSpec.Spec = sm.Spec.BootstrapSpec.Spec
 		_, err = Infrastructure(sm)
@@ -129,7 +130,7 @@ func TestUsesSystemHostname(t *testing.T) {
 	} {
 		sm := scheduledMachine(t)
 		sm.Spec.BootstrapSpec.Spec.Raw = []byte(raw)
-		require.Equal(t, want, UsesSystemHostname(sm), raw)
+		require.Equal(t, want, k0smotron.UsesSystemHostname(sm), raw)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -92,8 +93,8 @@ func TestInfrastructure_CleansUpUnlessTheUserDoes(t *testing.T) {
 		commands, _, err := unstructured.NestedStringSlice(infrastructure.Object, "spec", field)
 		require.NoError(t, err)
 		require.Equal(t, hostscripts.CleanUpCommands("ws-1"), commands)
-		require.True(t, CleansPods(sm))
-		require.True(t, MadeToCleanPods(Machine(sm, V1Beta2)))
+		require.True(t, k0smotron.GetsCleanUp(sm))
+		require.True(t, k0smotron.CleanUpKillsPods(Machine(sm, V1Beta2)))
 
 		sm = lent(t, version, noSpec, fmt.Sprintf(`{"address":"192.0.2.17",%q:["mine"]}`, field))
 		infrastructure, err = Infrastructure(sm)
@@ -101,15 +102,15 @@ func TestInfrastructure_CleansUpUnlessTheUserDoes(t *testing.T) {
 		commands, _, err = unstructured.NestedStringSlice(infrastructure.Object, "spec", field)
 		require.NoError(t, err)
 		require.Equal(t, []string{"mine"}, commands)
-		require.False(t, CleansPods(sm))
-		require.False(t, MadeToCleanPods(Machine(sm, V1Beta2)))
-		require.True(t, AsksHost(sm))
+		require.False(t, k0smotron.GetsCleanUp(sm))
+		require.False(t, k0smotron.CleanUpKillsPods(Machine(sm, V1Beta2)))
+		require.True(t, k0smotron.GetsJoinCheck(sm))
 	}
 }
 
-func TestAsksHost_OnlyIfK0smotronRunsCommands(t *testing.T) {
+func TestGetsJoinCheck_OnlyIfK0smotronRunsCommands(t *testing.T) {
 	ask := lent(t, "v1beta2", noSpec, remoteMachine)
-	require.True(t, AsksHost(ask))
+	require.True(t, k0smotron.GetsJoinCheck(ask))
 	others := map[string]*v1alpha1.ScheduledMachine{
 		"pool":             lent(t, "v1beta2", noSpec, `{"pool":"desks"}`),
 		"provisionJob":     lent(t, "v1beta2", noSpec, `{"address":"192.0.2.17","provisionJob":{}}`),
@@ -121,8 +122,8 @@ func TestAsksHost_OnlyIfK0smotronRunsCommands(t *testing.T) {
 	others["kubeadm"].Spec.BootstrapSpec.Kind = "KubeadmConfig"
 	others["another provider"].Spec.InfrastructureSpec.APIVersion = "example.com/v1"
 	for name, sm := range others {
-		require.False(t, AsksHost(sm), name)
-		require.False(t, CleansPods(sm), name)
+		require.False(t, k0smotron.GetsJoinCheck(sm), name)
+		require.False(t, k0smotron.GetsCleanUp(sm), name)
 	}
 	bootstrap, err := Bootstrap(others["pool"])
 	require.NoError(t, err)
@@ -144,36 +145,6 @@ func TestBootstrap_KeepsFieldsOfInvalidType(t *testing.T) {
 	require.Equal(t, map[string]any{"args": true, "files": "x", "preK0sCommands": int64(7)}, bootstrap.Object["spec"])
 }
 
-func TestJoinRefusal(t *testing.T) {
-	const failed = "failed to provision RemoteMachine: failed to run command: ssh session wait: Process exited with status "
-	for message, want := range map[string]JoinRefusalReason{
-		failed + "75":               ProgramRuns,
-		failed + "76":               KeptByOwner,
-		failed + "77. Reason was: ": HostUnchecked,
-		"failed to provision RemoteMachine: failed to upload file: failed to open remote file for writing": HostNotWritable,
-		failed + "1":   "",
-		failed + "175": "",
-		failed + "750": "",
-		failed:         "",
-		"":             "",
-		"failed to provision RemoteMachine: failed to connect to host: dial tcp 192.0.2.75:76: connection refused": "",
-	} {
-		reason, refused := JoinRefusal(message)
-		require.Equal(t, want, reason, message)
-		require.Equal(t, want != "", refused, message)
-	}
-}
-
-func TestFailureMessage(t *testing.T) {
-	for _, status := range []map[string]any{
-		{"failureMessage": "down"},
-		{"deprecated": map[string]any{"v1beta1": map[string]any{"failureMessage": "down"}}},
-	} {
-		require.Equal(t, "down", FailureMessage(&unstructured.Unstructured{Object: map[string]any{"status": status}}))
-	}
-	require.Empty(t, FailureMessage(&unstructured.Unstructured{Object: map[string]any{}}))
-}
-
 func TestSSHAddress(t *testing.T) {
 	for _, test := range []struct {
 		spec string
@@ -189,18 +160,9 @@ func TestSSHAddress(t *testing.T) {
 	} {
 		infrastructure, err := Infrastructure(lent(t, "v1beta2", noSpec, test.spec))
 		require.NoError(t, err)
-		host, port, ok := SSHAddress(infrastructure)
+		host, port, ok := k0smotron.SSHAddress(infrastructure)
 		require.Equal(t, test.host, host, test.spec)
 		require.Equal(t, test.port, port, test.spec)
 		require.Equal(t, test.ok, ok, test.spec)
 	}
-}
-
-func TestJoinOf_RecognizesStandardKubeletDirectory(t *testing.T) {
-	sm := lent(t, "v1beta2", noSpec, remoteMachine)
-	standard := func(args ...any) bool { return joinOf(sm, map[string]any{"args": args}).StandardKubeletDirectory }
-	require.True(t, standard("--kubelet-root-dir=/var/lib/kubelet", "--debug"))
-	require.True(t, standard("--kubelet-root-dir", `"/var/lib/kubelet/"`))
-	require.True(t, standard("--kubelet-extra-args=--root-dir=/var/lib/kubelet"))
-	require.False(t, standard("--kubelet-root-dir=/var/lib/kubelet-lent"))
 }

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // Identity is which Node belongs to a Machine. At most one of Mapped and Expected is set.
@@ -31,7 +32,7 @@ func Identify(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured,
 	if node == machine.GetName() {
 		return Identity{Mapped: node}
 	}
-	if KeepsHostname(sm, machine) {
+	if k0smotron.KeepsHostname(sm, machine) {
 		if rival := rival(sm, node, others); mapped && rival != "" {
 			return Identity{Mismatch: fmt.Sprintf("Node %s is claimed by Machines %s and %s; the controller does not change it until one of them is deleted",
 				node, machine.GetName(), rival)}

@@ -2,7 +2,6 @@ package capi
 
 import (
 	"maps"
-	"strconv"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // Machine builds the Machine of a ScheduledMachine. Its annotations disable Cluster API's drain and
@@ -36,13 +36,8 @@ func ownerReference(sm *v1alpha1.ScheduledMachine) metav1.OwnerReference {
 // creationAnnotations returns the annotations that a Machine gets at creation: those that disable
 // functions of Cluster API, and those that record how the host is set up.
 func creationAnnotations(sm *v1alpha1.ScheduledMachine) map[string]string {
-	return map[string]string{
-		SkipRemediationAnnotation: "true",
-		ExcludeDrainAnnotation:    "true", ExcludeVolumeDetachAnnotation: "true",
-		v1alpha1.SystemHostnameAnnotation: strconv.FormatBool(UsesSystemHostname(sm)),
-		v1alpha1.CleansPodsAnnotation:     strconv.FormatBool(CleansPods(sm)),
-		v1alpha1.JoinCheckAnnotation:      joinCheck(sm),
-	}
+	return merge(k0smotron.MachineAnnotations(sm),
+		map[string]string{SkipRemediationAnnotation: "true", ExcludeDrainAnnotation: "true", ExcludeVolumeDetachAnnotation: "true"})
 }
 
 // machineSpec limits the time in which Cluster API tries to delete the Node to 10 seconds, the

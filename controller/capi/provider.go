@@ -4,53 +4,31 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/json"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
-// Bootstrap builds the bootstrap object, including the host check if AsksHost is true. An error
-// names the invalid field of the ScheduledMachine.
+// Bootstrap builds the bootstrap object. An error names the invalid field of the ScheduledMachine.
 func Bootstrap(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
 	object, err := provided(sm, sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
 	if err == nil {
-		addAgentTaint(sm, object)
-	}
-	if err == nil && AsksHost(sm) {
-		addJoinCommand(sm, object)
+		k0smotron.ExtendBootstrap(sm, object)
 	}
 	return object, err
 }
 
-// Infrastructure builds the infrastructure object, including clean-up commands if CleansPods is
-// true. An error names the invalid field of the ScheduledMachine.
+// Infrastructure builds the infrastructure object in the same way.
 func Infrastructure(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
 	object, err := provided(sm, sm.Spec.InfrastructureSpec, "spec.infrastructureSpec")
-	if err == nil && CleansPods(sm) {
-		addCleanUpCommands(sm, object)
+	if err == nil {
+		k0smotron.ExtendInfrastructure(sm, object)
 	}
 	return object, err
-}
-
-// UsesSystemHostname reports whether k0smotron names the Node after the host. Otherwise the Node
-// has the name of the Machine.
-func UsesSystemHostname(sm *v1alpha1.ScheduledMachine) bool {
-	spec, err := specOf(sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
-	uses, _ := spec["useSystemHostname"].(bool)
-	return err == nil && uses
-}
-
-// KeepsHostname reports whether a Machine was created with useSystemHostname. Machines of earlier
-// versions have no record of it; for them it returns the current value of the spec.
-func KeepsHostname(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) bool {
-	if made, err := strconv.ParseBool(machine.GetAnnotations()[v1alpha1.SystemHostnameAnnotation]); err == nil {
-		return made
-	}
-	return UsesSystemHostname(sm)
 }
 
 func provided(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, path string) (*unstructured.Unstructured, error) {

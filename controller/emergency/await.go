@@ -13,6 +13,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -135,7 +136,7 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 func (r *Reconciler) hostKillsPods(ctx context.Context, s *scope) bool {
 	machine, _ := r.recordedMachine(ctx, s)
 	cluster, _ := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
-	return machine != nil && capi.MadeToCleanPods(machine) && !capi.HasDeletionHook(machine) && cluster != nil && !capi.Paused(cluster)
+	return machine != nil && k0smotron.CleanUpKillsPods(machine) && !capi.HasDeletionHook(machine) && cluster != nil && !capi.Paused(cluster)
 }
 
 // awaitEvents is complete when the events of the removal are stored.

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // deleteMachine deletes the Machine and its infrastructure object, so that the provider cleans the
@@ -24,7 +25,7 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 	if err != nil {
 		return errors.Join(err, s.cleared())
 	}
-	if machine != nil && capi.MadeToCleanPods(machine) {
+	if machine != nil && k0smotron.CleanUpKillsPods(machine) {
 		return errors.Join(r.deleteObjects(ctx, s, machine), s.cleared())
 	}
 	podErr := s.cleared()

@@ -12,6 +12,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -38,7 +39,7 @@ func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (rea
 	if err != nil || h.Probe == nil {
 		return "", ""
 	}
-	host, port, ok := capi.SSHAddress(infrastructure)
+	host, port, ok := k0smotron.SSHAddress(infrastructure)
 	address := net.JoinHostPort(host, strconv.Itoa(port))
 	switch {
 	case !ok:

@@ -17,6 +17,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -89,7 +90,7 @@ func (h Hosts) Away(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine 
 			return "", err
 		}
 	}
-	host, port, ok := capi.SSHAddress(infrastructure)
+	host, port, ok := k0smotron.SSHAddress(infrastructure)
 	if !ok {
 		return "", nil
 	}

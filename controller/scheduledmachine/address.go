@@ -19,6 +19,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // addressCheckInterval is the requeue interval while another ScheduledMachine uses the host.
@@ -38,7 +39,7 @@ func addressOf(sm *v1alpha1.ScheduledMachine) string {
 
 // loginAddress returns the address at which the provider itself logs in, or "".
 func loginAddress(infrastructure *unstructured.Unstructured) string {
-	if host, port, ok := capi.SSHAddress(infrastructure); ok {
+	if host, port, ok := k0smotron.SSHAddress(infrastructure); ok {
 		return canonicalAddress(host, port)
 	}
 	return ""
@@ -106,12 +107,12 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 	if err != nil || object == nil {
 		return false, withoutNames(ctx, err)
 	}
-	if host, port, _ := capi.SSHAddress(object); sameTenant {
+	if host, port, _ := k0smotron.SSHAddress(object); sameTenant {
 		return canonicalAddress(host, port) == address, nil
 	}
 	first, recorded := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	provisioned, _ := capi.InfrastructureReady(machine)
-	mayJoin := capi.FailureMessage(object) == "" && theirs.machineAge() < joinLimit
+	mayJoin := k0smotron.FailureMessage(object) == "" && theirs.machineAge() < joinLimit
 	return loginAddress(object) == address && (!recorded || first == address) && (provisioned || mayJoin), nil
 }
 

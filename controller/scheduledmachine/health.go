@@ -12,6 +12,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -130,7 +131,7 @@ func (r *Reconciler) expectsNode(ctx context.Context, s *scope) (bool, error) {
 		return true, nil
 	case s.host.Waiting != "" || s.worksUnmapped(ctx):
 		return false, nil
-	case capi.AsksHost(s.sm) && s.state() == joining && s.machineAge() < healthCheckInterval:
+	case k0smotron.GetsJoinCheck(s.sm) && s.state() == joining && s.machineAge() < healthCheckInterval:
 		return true, nil // it answered when the Machine was created
 	}
 	return r.hostIsSetUp(ctx, s)
@@ -142,8 +143,8 @@ func (r *Reconciler) hostIsSetUp(ctx context.Context, s *scope) (bool, error) {
 	if err != nil || object == nil {
 		return err == nil, err // no Node can follow without the infrastructure object
 	}
-	_, _, overSSH := capi.SSHAddress(object)
-	busy := capi.FailureMessage(object) == "" && s.machineAge() < setUpTimeout
+	_, _, overSSH := k0smotron.SSHAddress(object)
+	busy := k0smotron.FailureMessage(object) == "" && s.machineAge() < setUpTimeout
 	if provisioned, _ := capi.InfrastructureReady(s.machine); !provisioned && (!overSSH || busy) {
 		return false, nil // a pool may be empty, and other providers may take an hour
 	}

@@ -12,6 +12,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -32,14 +33,14 @@ func (r *Reconciler) followJoin(ctx context.Context, s *scope) (wait, error) {
 	if provisioned, _ := capi.InfrastructureReady(s.machine); provisioned {
 		r.Joins.end(key(s.sm)) // the provider's worker is free before the Node registers
 	}
-	if !capi.AsksHost(s.sm) || !capi.BootstrapDataReady(s.machine) {
+	if !k0smotron.GetsJoinCheck(s.sm) || !capi.BootstrapDataReady(s.machine) {
 		return wait{}, nil
 	}
 	object, err := r.readInfrastructure(ctx, s)
 	if err != nil || object == nil {
 		return wait{}, err
 	}
-	if failure := capi.FailureMessage(object); failure != "" {
+	if failure := k0smotron.FailureMessage(object); failure != "" {
 		r.Joins.end(key(s.sm))
 		return r.handleFailedJoin(ctx, s, object, failure)
 	}
@@ -57,23 +58,23 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope, object *uns
 	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
 		return result, err // the host was switched off before it joined
 	}
-	if reason, refused := capi.JoinRefusal(failure); refused {
+	if reason, refused := k0smotron.JoinRefusal(failure); refused {
 		result.reason, result.message = v1alpha1.ReasonHostRefuses, refusalMessage(reason)
 	}
-	if !s.host.Answers || s.machineAge() > tokenLimit || capi.JoinCheckOutdated(s.sm, s.machine) {
+	if !s.host.Answers || s.machineAge() > tokenLimit || k0smotron.JoinCheckOutdated(s.sm, s.machine) {
 		ctrl.LoggerFrom(ctx).Info("Creating the Machine again, because its host is given up, its join token expires, or spec.killIfCommands has changed")
 		return result, capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID())
 	}
 	return result, r.retryJoin(ctx, s, object)
 }
 
-func refusalMessage(reason capi.JoinRefusalReason) string {
+func refusalMessage(reason k0smotron.JoinRefusalReason) string {
 	switch reason {
-	case capi.ProgramRuns:
+	case k0smotron.ProgramRuns:
 		return "A program of spec.killIfCommands runs on the host. The machine joins when it is closed"
-	case capi.KeptByOwner:
+	case k0smotron.KeptByOwner:
 		return "The owner has created /etc/5spot/keep on the host. The machine joins when that file is deleted"
-	case capi.HostNotWritable:
+	case k0smotron.HostNotWritable:
 		return "The host cannot be checked: its file system is read-only, or the SSH user may not write to it. The machine joins when that is corrected"
 	}
 	return "The host cannot be checked before it joins, is not suitable, or runs on battery. On the host, the cause is in: journalctl -t 5spot-join"

@@ -11,6 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron/sshhost"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -41,24 +42,24 @@ func TestJoinCommand_OverSSH(t *testing.T) {
 				require.NoError(t, join())
 				n.Run("rm", "/run/joined")
 				n.Run("systemd-run", "--unit=owner", "/root/idea", "600")
-				requireRefusal(t, capi.ProgramRuns, join())
+				requireRefusal(t, k0smotron.ProgramRuns, join())
 				n.Run("systemctl", "stop", "owner")
 				n.Run("mkdir", "-p", "/etc/5spot")
 				n.Run("touch", "/etc/5spot/keep")
-				requireRefusal(t, capi.KeptByOwner, join())
+				requireRefusal(t, k0smotron.KeptByOwner, join())
 				n.Run("rm", "/etc/5spot/keep")
 				n.Run("test", "!", "-e", "/run/joined", "-a", "!", "-e", "/pwned")
 			})
 		}
 	}
-	requireRefusal(t, capi.HostNotWritable, provision(t, guest, "v1beta2"))
+	requireRefusal(t, k0smotron.HostNotWritable, provision(t, guest, "v1beta2"))
 	require.Contains(t, n.Run("journalctl", "-t", "5spot-join"), "idea runs")
 }
 
-func requireRefusal(t *testing.T, want capi.JoinRefusalReason, err error) {
+func requireRefusal(t *testing.T, want k0smotron.JoinRefusalReason, err error) {
 	t.Helper()
 	require.Error(t, err)
-	reason, _ := capi.JoinRefusal(err.Error())
+	reason, _ := k0smotron.JoinRefusal(err.Error())
 	require.Equal(t, want, reason, err.Error())
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -69,8 +70,8 @@ func (s *environment) refusesToJoin() {
 	s.onHost("systemctl", "start", "owner")
 	s.lend("java")
 	s.await("the host refuses", func() bool {
-		reason, _ := capi.JoinRefusal(capi.FailureMessage(s.remoteMachine()))
-		return reason == capi.ProgramRuns
+		reason, _ := k0smotron.JoinRefusal(k0smotron.FailureMessage(s.remoteMachine()))
+		return reason == k0smotron.ProgramRuns
 	})
 	require.Nil(s, s.node())
 	require.Equal(s, "not-found", s.unit("k0sworker", "LoadState"))

@@ -1,12 +1,12 @@
 package check
 
-import "5spot.finos.org/node-reclaim/controller/capi"
+import "5spot.finos.org/node-reclaim/controller/k0smotron"
 
 // isolation warns about machines whose pods can read the owner's files. Files instead of Full is how
 // a platform allows the owner's networks.
 func isolation(sm *machine) []Finding {
 	switch {
-	case !capi.AsksHost(sm):
+	case !k0smotron.GetsJoinCheck(sm):
 		return warning("spec.hostIsolation has no effect without SSH to an address", "isolate the cluster when you set up the host; docs/isolation.md")
 	case !sm.Spec.HostIsolation.HidesFiles():
 		return warning("pods can reach the owner's files and networks", "set spec.hostIsolation to Full; docs/isolation.md")

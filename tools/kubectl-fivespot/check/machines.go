@@ -18,6 +18,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
@@ -70,7 +71,7 @@ func sshOf(sm *machine) (address, secret string) {
 	if err != nil {
 		return "", ""
 	}
-	host, port, overSSH := capi.SSHAddress(remote)
+	host, port, overSSH := k0smotron.SSHAddress(remote)
 	if !overSSH {
 		return "", ""
 	}

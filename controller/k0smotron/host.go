@@ -1,4 +1,4 @@
-package capi
+package k0smotron
 
 import (
 	"cmp"
@@ -22,13 +22,12 @@ const (
 
 const defaultSSHPort = 22
 
-// AsksHost reports whether the host is checked before it joins. This requires a K0sWorkerConfig for
+// GetsJoinCheck reports whether the host is checked before it joins. This requires a K0sWorkerConfig for
 // Linux and a RemoteMachine that k0smotron reaches over SSH, without a pool and without a
 // provisionJob.
-func AsksHost(sm *v1alpha1.ScheduledMachine) bool {
-	bootstrap, bootstrapErr := specOf(sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
-	remote, remoteErr := specOf(sm.Spec.InfrastructureSpec, "spec.infrastructureSpec")
-	if bootstrapErr != nil || remoteErr != nil {
+func GetsJoinCheck(sm *v1alpha1.ScheduledMachine) bool {
+	bootstrap, remote := specOf(sm.Spec.BootstrapSpec), specOf(sm.Spec.InfrastructureSpec)
+	if bootstrap == nil || remote == nil {
 		return false
 	}
 	platform, _, _ := unstructured.NestedString(bootstrap, "provisioner", "platform")
@@ -36,16 +35,15 @@ func AsksHost(sm *v1alpha1.ScheduledMachine) bool {
 		isKind(sm.Spec.InfrastructureSpec, remoteMachineKind) && isEmpty(remote["pool"]) && isEmpty(remote["provisionJob"])
 }
 
-// CleansPods reports whether a new Machine gets clean-up commands that kill the processes of its
-// pods, so that its deletion need not wait for the kubelet. This is the case if AsksHost is true
-// and the user gives no clean-up commands. For an existing Machine use MadeToCleanPods.
-func CleansPods(sm *v1alpha1.ScheduledMachine) bool {
-	remote, err := specOf(sm.Spec.InfrastructureSpec, "spec.infrastructureSpec")
-	return err == nil && AsksHost(sm) && isEmpty(remote[cleanUpField(sm.Spec.InfrastructureSpec)])
+// GetsCleanUp reports whether a new Machine gets clean-up commands that kill the processes of its
+// pods, so that its deletion need not wait for the kubelet. This is the case if GetsJoinCheck is true
+// and the user gives no clean-up commands. For an existing Machine use CleanUpKillsPods.
+func GetsCleanUp(sm *v1alpha1.ScheduledMachine) bool {
+	return GetsJoinCheck(sm) && isEmpty(specOf(sm.Spec.InfrastructureSpec)[cleanUpField(sm.Spec.InfrastructureSpec)])
 }
 
-// MadeToCleanPods reports whether an existing Machine was created with these clean-up commands.
-func MadeToCleanPods(machine *unstructured.Unstructured) bool {
+// CleanUpKillsPods reports whether an existing Machine was created with these clean-up commands.
+func CleanUpKillsPods(machine *unstructured.Unstructured) bool {
 	made, err := strconv.ParseBool(machine.GetAnnotations()[v1alpha1.CleansPodsAnnotation])
 	return err == nil && made
 }

@@ -1,4 +1,4 @@
-package capi
+package k0smotron
 
 import (
 	"cmp"
@@ -21,8 +21,8 @@ const kubeletArgument = "--kubelet-extra-args"
 func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts.Join {
 	others, flags := splitArguments(bootstrap)
 	ownCgroups := strings.Contains(flags, "--cgroup-root=") || strings.Contains(flags, "--cgroups-per-qos=false")
-	remote, _ := specOf(sm.Spec.InfrastructureSpec, "") // checked by AsksHost
-	const ingress = "/etc/haproxy/certs/"               // for a control plane behind an ingress
+	remote := specOf(sm.Spec.InfrastructureSpec)
+	const ingress = "/etc/haproxy/certs/" // for a control plane behind an ingress
 	join := hostscripts.Join{
 		Machine:        sm.Name,
 		KillIfCommands: sm.Spec.KillIfCommands,
@@ -39,7 +39,7 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	join.ExternalRuntime, join.Directories = strings.Contains(arguments, "--cri-socket"), directoriesOf(arguments)
 	standard := regexp.MustCompile(`-root-dir[= "']+/var/lib/kubelet/?(["'\s]|$)`)
 	join.StandardKubeletDirectory = standard.MatchString(arguments + flags)
-	if !CleansPods(sm) {
+	if !GetsCleanUp(sm) {
 		return join // the user's clean-up commands may need the user's files and k0s
 	}
 	join.Uploaded = append(join.Uploaded, join.Files...)

@@ -1,4 +1,4 @@
-package capi
+package k0smotron
 
 import (
 	"slices"

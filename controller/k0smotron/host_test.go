@@ -1,0 +1,69 @@
+package k0smotron
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+func TestJoinRefusal(t *testing.T) {
+	const failed = "failed to provision RemoteMachine: failed to run command: ssh session wait: Process exited with status "
+	for message, want := range map[string]JoinRefusalReason{
+		failed + "75":               ProgramRuns,
+		failed + "76":               KeptByOwner,
+		failed + "77. Reason was: ": HostUnchecked,
+		"failed to provision RemoteMachine: failed to upload file: failed to open remote file for writing": HostNotWritable,
+		failed + "1":   "",
+		failed + "175": "",
+		failed + "750": "",
+		failed:         "",
+		"":             "",
+		"failed to provision RemoteMachine: failed to connect to host: dial tcp 192.0.2.75:76: connection refused": "",
+	} {
+		reason, refused := JoinRefusal(message)
+		require.Equal(t, want, reason, message)
+		require.Equal(t, want != "", refused, message)
+	}
+}
+
+func TestFailureMessage(t *testing.T) {
+	for _, status := range []map[string]any{
+		{"failureMessage": "down"},
+		{"deprecated": map[string]any{"v1beta1": map[string]any{"failureMessage": "down"}}},
+	} {
+		require.Equal(t, "down", FailureMessage(&unstructured.Unstructured{Object: map[string]any{"status": status}}))
+	}
+	require.Empty(t, FailureMessage(&unstructured.Unstructured{Object: map[string]any{}}))
+}
+
+func TestJoinOf_RecognizesStandardKubeletDirectory(t *testing.T) {
+	sm := &v1alpha1.ScheduledMachine{}
+	standard := func(args ...any) bool { return joinOf(sm, map[string]any{"args": args}).StandardKubeletDirectory }
+	require.True(t, standard("--kubelet-root-dir=/var/lib/kubelet", "--debug"))
+	require.True(t, standard("--kubelet-root-dir", `"/var/lib/kubelet/"`))
+	require.True(t, standard("--kubelet-extra-args=--root-dir=/var/lib/kubelet"))
+	require.False(t, standard("--kubelet-root-dir=/var/lib/kubelet-lent"))
+}
+
+func TestJoinOf_ReadsArgumentsOfK0s(t *testing.T) {
+	for _, test := range []struct {
+		args, directories []string
+		port              string
+		external          bool
+	}{
+		{nil, []string{"/var/lib/k0s"}, "10250", false},
+		{[]string{"--data-dir", "/srv/k0s/", "--kubelet-root-dir='/my disk/k'"}, []string{"/srv/k0s", "/my disk/k"}, "10250", false},
+		{[]string{"--data-dir=/a --data-dir=/b", "--kubelet-extra-args='--healthz-port=1 --port=10251'"}, []string{"/b"}, "10251", false},
+		{[]string{`--data-dir="/srv/$(hostname)"`, "--cri-socket=remote:unix:///run/crio.sock"}, nil, "10250", true},
+	} {
+		var args []any
+		for _, argument := range test.args {
+			args = append(args, argument)
+		}
+		join := joinOf(&v1alpha1.ScheduledMachine{}, map[string]any{"args": args})
+		require.Equal(t, []any{test.directories, test.port, test.external}, []any{join.Directories, join.KubeletPort, join.ExternalRuntime})
+	}
+}

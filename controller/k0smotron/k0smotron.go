@@ -1,0 +1,60 @@
+// Package k0smotron has what the controller knows about k0s, and about k0smotron's kinds
+// K0sWorkerConfig and RemoteMachine. Objects of other providers pass unchanged. It does no I/O.
+package k0smotron
+
+import (
+	"strconv"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/json"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+// ExtendBootstrap adds the agent's taint to a bootstrap object, and the check of the host if
+// GetsJoinCheck is true.
+func ExtendBootstrap(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
+	addAgentTaint(sm, bootstrap)
+	if GetsJoinCheck(sm) {
+		addJoinCommand(sm, bootstrap)
+	}
+}
+
+// ExtendInfrastructure adds the clean-up commands to an infrastructure object if GetsCleanUp is true.
+func ExtendInfrastructure(sm *v1alpha1.ScheduledMachine, infrastructure *unstructured.Unstructured) {
+	if GetsCleanUp(sm) {
+		addCleanUpCommands(sm, infrastructure)
+	}
+}
+
+// MachineAnnotations returns the record of how the host of a new Machine is set up.
+func MachineAnnotations(sm *v1alpha1.ScheduledMachine) map[string]string {
+	return map[string]string{
+		v1alpha1.SystemHostnameAnnotation: strconv.FormatBool(UsesSystemHostname(sm)),
+		v1alpha1.CleansPodsAnnotation:     strconv.FormatBool(GetsCleanUp(sm)),
+		v1alpha1.JoinCheckAnnotation:      joinCheck(sm),
+	}
+}
+
+// UsesSystemHostname reports whether k0smotron names the Node after the host. Otherwise the Node
+// has the name of the Machine.
+func UsesSystemHostname(sm *v1alpha1.ScheduledMachine) bool {
+	return specOf(sm.Spec.BootstrapSpec)["useSystemHostname"] == true
+}
+
+// KeepsHostname reports whether a Machine was created with useSystemHostname. Machines of earlier
+// versions have no record of it; for them it returns the current value of the spec.
+func KeepsHostname(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) bool {
+	if made, err := strconv.ParseBool(machine.GetAnnotations()[v1alpha1.SystemHostnameAnnotation]); err == nil {
+		return made
+	}
+	return UsesSystemHostname(sm)
+}
+
+// specOf returns the spec of a template, or nil if it is no object.
+func specOf(template v1alpha1.ObjectTemplate) (spec map[string]any) {
+	if json.Unmarshal(template.Spec.Raw, &spec) != nil {
+		return nil
+	}
+	return spec
+}
