@@ -48,7 +48,7 @@ type Reconciler struct {
 	Client client.Client
 	Live   client.Reader
 	// Latest reads ScheduledMachines that include the writes of Client, which avoids conflicts. It may
-	// wait for the cache. It is optional.
+	// wait for the cache.
 	Latest client.Reader
 	// Children are the connections to the child clusters.
 	Children *childcluster.Cache

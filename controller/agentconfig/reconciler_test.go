@@ -54,7 +54,7 @@ func newFixture(t *testing.T, machines ...*v1alpha1.ScheduledMachine) *fixture {
 		Namespace: reclaim.Namespace, Name: installerName, Labels: map[string]string{"app.kubernetes.io/name": installerName},
 	}}).Build()
 	f.Reconciler = &Reconciler{
-		Client: f.management, Live: f.management, Children: f.children.Cache, Version: capi.V1Beta2, Management: "management", Events: f.recorder,
+		Client: f.management, Live: f.management, Latest: f.management, Children: f.children.Cache, Version: capi.V1Beta2, Management: "management", Events: f.recorder,
 	}
 	for _, sm := range machines {
 		f.join(sm)

@@ -1,7 +1,6 @@
 package agentconfig
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,7 +64,7 @@ func (r *Reconciler) conditionOf(ctx context.Context, latest *v1alpha1.Scheduled
 // seconds since it listed the ScheduledMachines, and a removal may have begun meanwhile.
 func (r *Reconciler) latest(ctx context.Context, listed *v1alpha1.ScheduledMachine) (*v1alpha1.ScheduledMachine, error) {
 	cached := &v1alpha1.ScheduledMachine{}
-	if err := cmp.Or[client.Reader](r.Latest, r.Client).Get(ctx, client.ObjectKeyFromObject(listed), cached); err != nil {
+	if err := r.Latest.Get(ctx, client.ObjectKeyFromObject(listed), cached); err != nil {
 		return nil, err
 	}
 	if order, err := resourceversion.CompareResourceVersion(cached.ResourceVersion, listed.ResourceVersion); err == nil && order > 0 {

@@ -21,7 +21,6 @@ import (
 type clients struct {
 	client.Client
 	consistent client.Client
-	latest     *latest
 	// providers has the informers for schedule providers.
 	providers cache.Cache
 }
@@ -41,9 +40,7 @@ func newClients(mgr ctrl.Manager, o Options) (clients, error) {
 	if err != nil {
 		return clients{}, fmt.Errorf("creating the cache for schedule providers: %w", err)
 	}
-	return clients{
-		Client: mgr.GetClient(), consistent: consistent, latest: &latest{Reader: mgr.GetAPIReader(), consistent: consistent}, providers: providers,
-	}, mgr.Add(providers)
+	return clients{Client: mgr.GetClient(), consistent: consistent, providers: providers}, mgr.Add(providers)
 }
 
 func (c clients) Patch(ctx context.Context, object client.Object, patch client.Patch, opts ...client.PatchOption) error {

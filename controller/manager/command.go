@@ -51,9 +51,12 @@ type Options struct {
 	LogTo     io.Writer
 }
 
+// Defaults returns the defaults of the options that Wire reads.
+func Defaults() Options { return Options{PodKillWait: 10 * time.Second, ProbeHosts: true, MaxJoins: 4} }
+
 // Command returns the root command.
 func Command() *cobra.Command {
-	var o Options
+	o := Defaults()
 	var kubeconfig string
 	command := &cobra.Command{
 		Use:           "5spot-controller",
@@ -79,14 +82,14 @@ func Command() *cobra.Command {
 	flags.BoolVar(&o.SuspendEject, "suspend-eject", false,
 		"suspend the removals that Nodes request; requests stay pending and are handled when the flag is removed. "+
 			"Removals in progress, holds and the kill switch are not affected")
-	flags.DurationVar(&o.PodKillWait, "pod-kill-wait", 10*time.Second,
+	flags.DurationVar(&o.PodKillWait, "pod-kill-wait", o.PodKillWait,
 		"how long an emergency removal waits for the Node's pods to end before it deletes the Machine, unless the host's clean-up kills them; 0: no wait")
-	flags.BoolVar(&o.ProbeHosts, "probe-hosts", true,
+	flags.BoolVar(&o.ProbeHosts, "probe-hosts", o.ProbeHosts,
 		"create and delete a Machine only while its host answers over SSH; false if only the infrastructure provider can reach the hosts")
 	flags.DurationVar(&o.AssumeHostOffAfter, "assume-host-off-after", 0,
 		"detach the volumes of a host whose kubelet and SSH port have been silent for this long; a host that still runs can then damage them; 0: never")
 	flags.BoolVar(&o.LateCordon, "late-cordon", false, "cordon a Node after spec.gracefulShutdownTimeout, instead of when its schedule closes")
-	flags.IntVar(&o.MaxJoins, "max-joins", 4, "maximum number of hosts that join at the same time, less than the number of workers of the infrastructure provider; 0: no limit")
+	flags.IntVar(&o.MaxJoins, "max-joins", o.MaxJoins, "maximum number of hosts that join at the same time, less than the number of workers of the infrastructure provider; 0: no limit")
 	flags.StringVar(&o.HealthAddress, "health-address", ":8081", "address of /healthz and /readyz; 0: off")
 	flags.StringVar(&o.MetricsAddress, "metrics-address", "127.0.0.1:8080", "address of /metrics; 0: off")
 	flags.StringVar(&o.LogFormat, "log-format", "text", "text or json")

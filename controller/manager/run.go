@@ -24,11 +24,9 @@ import (
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/jointoken"
 	"5spot.finos.org/node-reclaim/controller/metrics"
-	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/controller/setup"
 	"5spot.finos.org/node-reclaim/internal/version"
 )
@@ -142,38 +140,24 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 		return err
 	}
 	instance, _ := os.Hostname() // only used in events
-	hosts := hostsOf(mgr, o)
 	onDuty := &duty{elected: mgr.Elected(), renewal: leaseRenewal(mgr.GetAPIReader(), o.LeaderElectionNamespace), now: time.Now, log: mgr.GetLogger()}
 	if err := mgr.Add(onDuty); err != nil {
 		return err
 	}
-	emergencies := &emergency.Reconciler{
-		Duty:   onDuty,
-		Client: management, Live: mgr.GetAPIReader(), Children: children, Version: version,
-		Events: mgr.GetEventRecorder("5spot-controller"), Now: time.Now, PodKillWait: o.PodKillWait, Instance: instance,
-		Suspended: o.SuspendEject, Metrics: counted, Hosts: hosts,
-	}
-	machines := &scheduledmachine.Reconciler{
-		Client: management, Live: mgr.GetAPIReader(), Latest: management.latest, Children: children, Version: version,
-		Events: mgr.GetEventRecorder("5spot-controller"), Now: time.Now, Metrics: counted,
-		DrainRules: drainRules, LateCordon: o.LateCordon, Hosts: hosts, Joins: scheduledmachine.Joins{Limit: o.MaxJoins},
-		Providers: scheduledmachine.Providers{Informers: management.providers},
-	}
-	agents := &agentconfig.Reconciler{
-		Client: management, Live: mgr.GetAPIReader(), Latest: management.latest, Children: children,
-		Version: version, Management: identity, Suspended: o.SuspendEject, Events: mgr.GetEventRecorder("5spot-controller"), Wrap: counted.Reconciler,
-	}
+	reconcilers := Wire(Parts{
+		Client: management, Live: mgr.GetAPIReader(), Consistent: management.consistent, Providers: management.providers, Children: children,
+		Version: version, DrainRules: drainRules, Identity: identity, Instance: instance, Duty: onDuty,
+		Events: mgr.GetEventRecorder("5spot-controller"), Metrics: counted, SSH: hostprobe.SSH, Listens: hostprobe.Listens,
+	}, o)
 	connections := &childcluster.Reconciler{
 		Client: mgr.GetClient(), Cache: children, Wrap: counted.Reconciler,
 		BeforeDisconnect: func(ctx context.Context, key childcluster.ClusterKey) {
 			if acts(mgr) {
-				agents.Cleanup(ctx, key)
+				reconcilers.Agents.Cleanup(ctx, key)
 			}
 		},
 	}
-	tokens := &jointoken.Reconciler{Client: mgr.GetClient(), Children: children, Version: version, Now: time.Now}
-	return errors.Join(addHealth(mgr, version, counted), addAll(mgr,
-		emergencies.Controller(), emergencies.NodesController(), machines.Controller(), agents.Controller(), connections.Controller(), tokens.Controller()))
+	return errors.Join(addHealth(mgr, version, counted), addAll(mgr, append(reconcilers.Controllers(), connections.Controller())...))
 }
 
 func addAll(mgr ctrl.Manager, controllers ...setup.Controller) error {
@@ -183,14 +167,6 @@ func addAll(mgr ctrl.Manager, controllers ...setup.Controller) error {
 		}
 	}
 	return nil
-}
-
-func hostsOf(mgr ctrl.Manager, o Options) hostprobe.Hosts {
-	hosts := hostprobe.Hosts{Live: mgr.GetAPIReader(), AssumeOffAfter: o.AssumeHostOffAfter}
-	if o.ProbeHosts {
-		hosts.Probe, hosts.Kubelet = hostprobe.SSH, hostprobe.Listens
-	}
-	return hosts
 }
 
 // acts reports whether this replica is the leader.

@@ -320,7 +320,7 @@ func TestJoin_MachineIsCreatedAgainForAnotherListOfPrograms(t *testing.T) {
 }
 
 func TestJoins_LimitsHostsThatJoin(t *testing.T) {
-	joins := &Joins{Limit: 2}
+	joins := &JoinQueue{Limit: 2}
 	a, b, c := client.ObjectKey{Name: "a"}, client.ObjectKey{Name: "b"}, client.ObjectKey{Name: "c"}
 	require.True(t, joins.begin(a, 50, monday))
 	require.True(t, joins.begin(b, 50, monday))
@@ -330,11 +330,11 @@ func TestJoins_LimitsHostsThatJoin(t *testing.T) {
 	require.True(t, joins.begin(c, 50, monday))
 	require.False(t, joins.begin(b, 50, monday))
 	require.True(t, joins.begin(b, 50, monday.Add(6*time.Minute)), "a host that does not join in time no longer counts")
-	require.True(t, (&Joins{}).begin(a, 50, monday))
+	require.True(t, (&JoinQueue{}).begin(a, 50, monday))
 }
 
 func TestJoins_HighestPriorityJoinsFirst(t *testing.T) {
-	joins := &Joins{Limit: 1}
+	joins := &JoinQueue{Limit: 1}
 	a, low, high := client.ObjectKey{Name: "a"}, client.ObjectKey{Name: "low"}, client.ObjectKey{Name: "high"}
 	require.True(t, joins.begin(a, 50, monday))
 	require.False(t, joins.begin(high, 100, monday))

@@ -21,9 +21,9 @@ const (
 	joinLimit = 5 * time.Minute
 )
 
-// Joins limits the number of hosts that the infrastructure provider sets up at the same time, so
+// JoinQueue limits the number of hosts that the infrastructure provider sets up at the same time, so
 // that it has free workers for cleaning hosts. Hosts that refuse do not count.
-type Joins struct {
+type JoinQueue struct {
 	// Limit is the maximum number of hosts; 0 means no limit.
 	Limit int
 
@@ -42,7 +42,7 @@ type turn struct {
 }
 
 // start is the source that enqueues machines whose turn has come.
-func (j *Joins) start(_ context.Context, queue queueing.Queue) error {
+func (j *JoinQueue) start(_ context.Context, queue queueing.Queue) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.queue = queue
@@ -50,7 +50,7 @@ func (j *Joins) start(_ context.Context, queue queueing.Queue) error {
 }
 
 // begin reports whether a host may join, and counts it if so. Otherwise it waits.
-func (j *Joins) begin(name types.NamespacedName, priority int, now time.Time) bool {
+func (j *JoinQueue) begin(name types.NamespacedName, priority int, now time.Time) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.since == nil {
@@ -76,19 +76,19 @@ func (j *Joins) begin(name types.NamespacedName, priority int, now time.Time) bo
 }
 
 // state reports whether a machine waits for its turn, and whether it is counted.
-func (j *Joins) state(name types.NamespacedName) (waits, counted bool) {
+func (j *JoinQueue) state(name types.NamespacedName) (waits, counted bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	_, counted = j.since[name]
 	return j.position(name) >= 0, counted
 }
 
-func (j *Joins) position(name types.NamespacedName) int {
+func (j *JoinQueue) position(name types.NamespacedName) int {
 	return slices.IndexFunc(j.waiting, func(t turn) bool { return t.name == name })
 }
 
 // end forgets a host that is set up, has refused or is no longer due, and enqueues the next ones.
-func (j *Joins) end(name types.NamespacedName) {
+func (j *JoinQueue) end(name types.NamespacedName) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	before := len(j.since) + len(j.waiting)

@@ -19,7 +19,7 @@ import (
 // only trigger reconciles, which read the provider from the API server.
 type Providers struct {
 	// Informers must not be the manager's cache, or a kind that cannot be listed would make the replica
-	// unready. Without them, providers are polled.
+	// unready.
 	Informers cache.Informers
 
 	mu      sync.Mutex
@@ -31,8 +31,8 @@ type Providers struct {
 func (p *Providers) watch(ctx context.Context, kind schema.GroupVersionKind) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if informer := p.watches[kind]; informer != nil || p.Informers == nil {
-		return informer != nil && informer.HasSynced()
+	if informer := p.watches[kind]; informer != nil {
+		return informer.HasSynced()
 	}
 	object := &metav1.PartialObjectMetadata{}
 	object.SetGroupVersionKind(kind)

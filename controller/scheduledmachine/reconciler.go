@@ -48,7 +48,7 @@ type Reconciler struct {
 	Client client.Client
 	Live   client.Reader
 	// Latest reads ScheduledMachines that include the writes of Client, which avoids conflicts. It may
-	// wait for the cache. It is optional.
+	// wait for the cache.
 	Latest client.Reader
 	// Providers watches the objects that schedules refer to.
 	Providers Providers
@@ -64,7 +64,7 @@ type Reconciler struct {
 	// LateCordon cordons a Node when its drain begins, instead of when its schedule closes.
 	LateCordon bool
 	// Joins limits the hosts that join at the same time.
-	Joins Joins
+	Joins JoinQueue
 	// Metrics counts reconciles, evaluations, drains and evictions.
 	Metrics *metrics.Metrics
 	// Events records phase transitions and faults.
@@ -82,7 +82,7 @@ type Reconciler struct {
 func (r *Reconciler) Controller() setup.Controller {
 	return setup.Controller{
 		Name:       "scheduledmachine",
-		Reconciler: r.Metrics.Reconciler("scheduledmachine", reconcile.AsReconciler[*v1alpha1.ScheduledMachine](r.Client, r)),
+		Reconciler: r.Metrics.Reconciler("scheduledmachine", reconcile.Func(r.reconcileLatest)),
 		Watches: []setup.Watch{
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
 			{Object: capi.EmptyMachine(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(r.affectedMachines)},
@@ -128,16 +128,19 @@ func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Objec
 // +kubebuilder:rbac:groups=infrastructure.cluster.x-k8s.io,resources=remotemachines,verbs=get;create;patch;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create
 
-// Reconcile reconciles one ScheduledMachine. It waits only for Latest, and otherwise requeues.
+func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
+	sm := &v1alpha1.ScheduledMachine{}
+	if err := r.Latest.Get(ctx, request.NamespacedName, sm); err != nil {
+		return ctrl.Result{}, client.IgnoreNotFound(err)
+	}
+	return r.Reconcile(ctx, sm)
+}
+
+// Reconcile reconciles one ScheduledMachine. It never waits, but requeues.
 //
 // After a conflict it reads the object from the API server and retries at once. The watch that
 // feeds the cache may have stalled, and the owner of a workstation must not wait for it.
 func (r *Reconciler) Reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachine) (ctrl.Result, error) {
-	if r.Latest != nil {
-		if err := r.Latest.Get(ctx, key(sm), sm); err != nil {
-			return ctrl.Result{}, client.IgnoreNotFound(err)
-		}
-	}
 	result, err := r.reconcile(ctx, sm)
 	if !apierrors.IsConflict(err) {
 		return result, err

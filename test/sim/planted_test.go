@@ -65,10 +65,10 @@ func (c lagging) Get(ctx context.Context, key types.NamespacedName, into client.
 }
 
 func TestPlantedFault_HoldIgnoresStaleCache(t *testing.T) {
-	found := violated(t, func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) { r.Client = lagging{r.Client} })
+	found := violated(t, func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) { r.Latest = lagging{r.Client} })
 	require.Empty(t, found, "the API server is asked before a Machine is created")
 	found = violated(t, func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) {
-		r.Client, r.Live = lagging{r.Client}, lagging{r.Client}
+		r.Latest, r.Live = lagging{r.Client}, lagging{r.Client}
 	})
 	require.Regexp(t, `(?s)held=true.*5spot: creates Machine.*VIOLATED`, found[sim.RuleHeldOut])
 }

@@ -60,7 +60,8 @@ func (s *scheduler) wake(name string) {
 		delete(s.pending, name)
 		switch node := s.w.Node(name); {
 		case node == nil:
-			s.w.loop.After(s.w.between(40*time.Second, 60*time.Second, name, "collector"), func() { s.collect(name) })
+			// With the delay above, 40 to 60 s as in Kubernetes.
+			s.w.loop.After(s.w.between(39*time.Second, 58*time.Second, name, "collector"), func() { s.collect(name) })
 		case outOfService(node):
 			s.w.loop.After(2*time.Second, func() { s.collect(name) })
 		case schedulable(node):

@@ -2,10 +2,13 @@ package replica
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	toolscache "k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -91,3 +94,32 @@ func (w *watch) handle(ctx context.Context, change apiserver.Change, initial boo
 		}
 	}
 }
+
+// providers are the informers for schedule providers, by kind.
+type providers struct {
+	cache.Informers // nil: the methods that no controller calls are left out
+	handlers        sync.Map
+}
+
+func (p *providers) GetInformer(_ context.Context, object client.Object, _ ...cache.InformerGetOption) (cache.Informer, error) {
+	return providerInformer{all: p, kind: object.GetObjectKind().GroupVersionKind().GroupKind()}, nil
+}
+
+func (p *providers) handle(change apiserver.Change) {
+	if handler, watched := p.handlers.Load(change.Kind); watched {
+		handler.(toolscache.ResourceEventHandler).OnUpdate(change.Old, change.Object())
+	}
+}
+
+type providerInformer struct {
+	cache.Informer // nil
+	all            *providers
+	kind           schema.GroupKind
+}
+
+func (i providerInformer) AddEventHandler(handler toolscache.ResourceEventHandler) (toolscache.ResourceEventHandlerRegistration, error) {
+	i.all.handlers.Store(i.kind, handler)
+	return nil, nil
+}
+
+func (providerInformer) HasSynced() bool { return true }

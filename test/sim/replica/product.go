@@ -4,11 +4,11 @@ import (
 	"time"
 
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/emergency"
-	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/controller/manager"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/controller/setup"
@@ -21,35 +21,25 @@ type Flags struct {
 	AssumeHostOffAfter       time.Duration
 }
 
-// The defaults of --pod-kill-wait and --max-joins.
-const podKillWait, maxJoins = 10 * time.Second, 4
-
 // Plant puts a fault into the reconcilers before they start.
 type Plant func(*emergency.Reconciler, *scheduledmachine.Reconciler)
 
-// product returns the product's controllers, as its manager builds them. The one that connects
-// child clusters is simulated by Connect and Disconnect.
+// product returns the product's controllers. The one that connects child clusters is simulated by
+// Connect and Disconnect.
 func (r *Replica) product() []setup.Controller {
 	counted, err := metrics.New(r.Registry, time.Now)
 	utilruntime.Must(err)
 	live := apiserver.NewClient(r.Management, r.Transport(r, r.Management))
-	cached := cachedClient{live, r.management.Reader}
-	hosts := hostprobe.Hosts{Live: live, Probe: r.Probe, Kubelet: r.Probe, AssumeOffAfter: r.Flags.AssumeHostOffAfter}
-	removal := &emergency.Reconciler{
-		Client: cached, Live: live, Children: r.children.Cache, Version: capi.V1Beta2,
-		Events: r.Events, Now: time.Now, PodKillWait: podKillWait, Instance: "simulated", Metrics: counted, Hosts: hosts,
-		Suspended: r.Flags.SuspendEject,
-	}
-	ordinary := &scheduledmachine.Reconciler{
-		Client: cached, Live: live, Children: r.children.Cache, Version: capi.V1Beta2, Events: r.Events, Now: time.Now, Metrics: counted,
-		Hosts: hosts, Joins: scheduledmachine.Joins{Limit: maxJoins}, DrainRules: true, LateCordon: r.Flags.LateCordon,
-	}
-	agents := &agentconfig.Reconciler{
-		Client: cached, Live: live, Children: r.children.Cache, Version: capi.V1Beta2,
-		Management: "management", Suspended: r.Flags.SuspendEject, Events: r.Events, Wrap: counted.Reconciler,
-	}
+	options := manager.Defaults()
+	options.SuspendEject, options.LateCordon, options.AssumeHostOffAfter = r.Flags.SuspendEject, r.Flags.LateCordon, r.Flags.AssumeHostOffAfter
+	r.written = &written{Reader: r.management.Reader, versions: map[client.ObjectKey]string{}, changed: make(chan struct{})}
+	reconcilers := manager.Wire(manager.Parts{
+		Client: cachedClient{r.written.record(live), r.management.Reader}, Live: live, Consistent: r.written, Providers: &r.providers,
+		Children: r.children.Cache, Version: capi.V1Beta2, DrainRules: true, Identity: "management", Instance: "simulated",
+		Events: r.Events, Metrics: counted, SSH: r.Probe, Listens: r.Probe,
+	}, options)
 	if r.Plant != nil {
-		r.Plant(removal, ordinary)
+		r.Plant(reconcilers.Emergencies, reconcilers.Machines)
 	}
-	return []setup.Controller{removal.Controller(), removal.NodesController(), ordinary.Controller(), agents.Controller()}
+	return reconcilers.Controllers()
 }

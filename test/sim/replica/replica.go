@@ -1,4 +1,4 @@
-// Package replica runs one process of the controller in virtual time: the product's reconcilers in
+// Package replica runs one process of the controller in virtual time: the product's wiring in
 // controller-runtime's own controllers, with their predicates, handlers, workers and back-off. What
 // the manager adds is simulated: work queues, and informer caches that lag behind the API server.
 package replica
@@ -57,6 +57,8 @@ type Replica struct {
 	management *informers
 	child      *informers // nil while disconnected
 	children   childcluster.Fake
+	written    *written
+	providers  providers
 	watches    []*watch
 	queues     []*queue
 	cancel     context.CancelFunc
@@ -73,6 +75,8 @@ func Start(o Options) *Replica {
 		for _, w := range r.watches {
 			w.handle(ctx, change, false)
 		}
+		r.providers.handle(change)
+		r.written.received() // last, because it lets reconciles continue
 	})
 	for _, c := range r.product() {
 		r.run(ctx, c)

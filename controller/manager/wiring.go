@@ -1,0 +1,86 @@
+package manager
+
+import (
+	"context"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/controller/agentconfig"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/emergency"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/controller/jointoken"
+	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/controller/orphan"
+	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
+	"5spot.finos.org/node-reclaim/controller/setup"
+)
+
+// Parts are what the reconcilers get from their process: from Run, or from a simulation.
+type Parts struct {
+	// Client reads from the informer cache, and Live from the API server. Consistent reads from that
+	// cache when it has the ScheduledMachines that Client has written.
+	Client           client.Client
+	Live, Consistent client.Reader
+	// Providers are the informers for schedule providers.
+	Providers cache.Informers
+	Children  *childcluster.Cache
+	// Version, DrainRules and Identity describe the management cluster.
+	Version    capi.Version
+	DrainRules bool
+	Identity   types.UID
+	// Instance names the process in events.
+	Instance string
+	Duty     emergency.Duty
+	Events   events.EventRecorder
+	Metrics  *metrics.Metrics
+	// SSH and Listens are the probes of package hostprobe.
+	SSH, Listens func(ctx context.Context, address string) bool
+}
+
+// Reconcilers are all reconcilers except the one that connects child clusters.
+type Reconcilers struct {
+	Emergencies *emergency.Reconciler
+	Orphans     *orphan.Reconciler
+	Machines    *scheduledmachine.Reconciler
+	Agents      *agentconfig.Reconciler
+	Tokens      *jointoken.Reconciler
+}
+
+// Wire builds the reconcilers.
+func Wire(p Parts, o Options) Reconcilers {
+	latest := &latest{Reader: p.Live, consistent: p.Consistent}
+	hosts := hostprobe.Hosts{Live: p.Live, AssumeOffAfter: o.AssumeHostOffAfter}
+	if o.ProbeHosts {
+		hosts.Probe, hosts.Kubelet = p.SSH, p.Listens
+	}
+	return Reconcilers{
+		Emergencies: &emergency.Reconciler{
+			Client: p.Client, Live: p.Live, Children: p.Children, Version: p.Version, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
+			Hosts: hosts, Duty: p.Duty, Instance: p.Instance, PodKillWait: o.PodKillWait, Suspended: o.SuspendEject,
+		},
+		Orphans: &orphan.Reconciler{
+			Client: p.Client, Live: p.Live, Children: p.Children, Version: p.Version, Metrics: p.Metrics, Now: time.Now, Suspended: o.SuspendEject,
+		},
+		Machines: &scheduledmachine.Reconciler{
+			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Version: p.Version, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
+			Hosts: hosts, DrainRules: p.DrainRules, LateCordon: o.LateCordon,
+			Joins: scheduledmachine.JoinQueue{Limit: o.MaxJoins}, Providers: scheduledmachine.Providers{Informers: p.Providers},
+		},
+		Agents: &agentconfig.Reconciler{
+			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Version: p.Version, Events: p.Events,
+			Management: p.Identity, Suspended: o.SuspendEject, Wrap: p.Metrics.Reconciler,
+		},
+		Tokens: &jointoken.Reconciler{Client: p.Client, Children: p.Children, Version: p.Version, Now: time.Now},
+	}
+}
+
+// Controllers describes their controllers.
+func (r Reconcilers) Controllers() []setup.Controller {
+	return []setup.Controller{r.Emergencies.Controller(), r.Orphans.Controller(), r.Machines.Controller(), r.Agents.Controller(), r.Tokens.Controller()}
+}
