@@ -5,7 +5,7 @@
 # Only a Kubernetes node writes to these paths. They are removed with their content.
 NODE_PATHS='/var/log/pods /var/log/containers /var/lib/kubelet/device-plugins /usr/libexec/k0s
   /var/lib/kube-router /var/lib/calico /var/log/calico /run/calico /run/nodeagent /run/cluster-api
-  /etc/k0s/containerd.toml /run/xtables.lock'
+  /etc/k0s/containerd.toml /run/xtables.lock /run/nri/nri.sock'
 # Other programs use these directories, too. They are removed if they are empty, in this order.
 SHARED_DIRECTORIES='/var/lib/kubelet /etc/k0s/containerd.d /etc/k0s /etc/cni/net.d /etc/cni /opt/cni /var/lib/cni
   /opt/containerd/bin /opt/containerd/lib /opt/containerd /run/containerd /run/netns /run/nri /run/media /media

@@ -132,6 +132,25 @@ func TestProtect_KeepsSettingsOfOwner(t *testing.T) {
 	require.Contains(t, h.read(t, "calls"), "iptables --wait -D FORWARD")
 }
 
+func TestProtect_ClosesPort8080OnlyOfKubeRouter(t *testing.T) {
+	t.Parallel()
+	const mptcp = "proc/sys/net/mptcp/enabled"
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.program(t, "nft", "")
+	h.write(t, mptcp, "1\n")
+	h.write(t, "proc/net/tcp", "0: 00000000:1F90 00000000:0000 0A 0\n")
+	h.lend(t, Join{Isolation: "Full"})
+	for program, closed := range map[string]bool{"node": false, "kube-router": true} {
+		h.touch(t, "calls")
+		h.logged(t, "ss", `echo 'LISTEN *:8080 users:(("`+program+`",pid=7,fd=9))'`)
+		h.protect(t, "once")
+		require.Equal(t, closed, strings.Contains(h.read(t, "calls"), "ss -K"), program)
+	}
+	require.Equal(t, "0\n", h.read(t, mptcp))
+	h.cleanUp(t, "ws-1")
+	require.Equal(t, "1\n", h.read(t, mptcp))
+}
+
 func TestJoin_LeavesHalfOfFreeDiskSpace(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))

@@ -6,9 +6,10 @@
 # The settings that k0s and the kubelet make. One is restored only while it has this value.
 KERNEL_SETTINGS='vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1
   kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000'
-# The same for the network. The kernel changes accept_redirects together with forwarding.
+# The same for the network. The kernel changes accept_redirects together with forwarding, and
+# protect.sh turns off MPTCP.
 NETWORK_SETTINGS='net/ipv4/conf/all/route_localnet=1 net/netfilter/nf_conntrack_tcp_timeout_established=86400
-  net/netfilter/nf_conntrack_tcp_timeout_close_wait=3600'
+  net/netfilter/nf_conntrack_tcp_timeout_close_wait=3600 net/mptcp/enabled=0'
 ROUTER_SETTINGS='net/ipv4/conf/all/forwarding=1 net/ipv4/conf/default/forwarding=1 net/ipv4/conf/all/accept_redirects=1
   net/ipv6/conf/all/forwarding=1 net/ipv6/conf/default/forwarding=1
   net/bridge/bridge-nf-call-iptables=1 net/bridge/bridge-nf-call-ip6tables=1'
@@ -22,6 +23,7 @@ record_network() {
   done >"$record/settings"
   grep -lsx 1 "$root"/proc/sys/net/ipv?/conf/*/forwarding >"$record/forwarding"
   ls "$root/sys/class/net" >"$record/links"
+  find "$root/proc/sys/net/ipv6/conf" -mindepth 1 -maxdepth 1 ! -name all ! -name default | sed 's|.*/||' >"$record/ipv6-links"
   list_nftables >"$record/nftables" || rm "$record/nftables"
   system ip route show >"$record/routes" || rm "$record/routes"
   for version in 4 6; do

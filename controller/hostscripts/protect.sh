@@ -28,7 +28,7 @@ copy_cni_files() {
 keep_advertisements() {
   grep -lsx 1 "$root"/proc/sys/net/ipv6/conf/*/accept_ra | while IFS= read -r file; do
     link=${file%/*} link=${link##*/}
-    if [ -e "$root/sys/class/net/$link/device" ] || grep -qxF "$link" "$record/links"; then
+    if [ -e "$root/sys/class/net/$link/device" ] || grep -qxF "$link" "$record/ipv6-links"; then
       echo 2 >"$file" || continue
       printf '%s\n' "$file" >>"$record/advertisements"
     fi
@@ -106,8 +106,10 @@ keep_firewall() {
   fi
 }
 
-# free_port closes the socket on which kube-router serves metrics. It works without it.
+# free_port closes the socket on which kube-router serves metrics. It works without it. Go listens
+# with Multipath TCP if that is enabled, and the kernel refuses to close such a socket.
 free_port() {
+  replace_setting "$root/proc/sys/net/mptcp/enabled" 1 0
   if is_listening 8080 && system ss -Hltnp 'sport = :8080' | grep -q '"kube-router"'; then
     echo "Closing port 8080 of kube-router"
     system ss -KHltn 'sport = :8080'
