@@ -48,7 +48,7 @@ func newDemo(s settings) (*demo, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating a directory: %w", err)
 	}
-	d := &demo{settings: s, dir: dir, began: time.Now(), sm: testenv.ScheduledMachine(nodeName, "10.0.0.1", "java", "idea")}
+	d := &demo{settings: s, dir: dir, began: time.Now(), sm: testenv.ScheduledMachine(nodeName, "127.0.0.1", "java", "idea")}
 	d.Add(dir.Remove)
 	if d.log, err = os.Create(dir.Join("log")); err != nil {
 		return nil, errors.Join(err, d.Stop())
