@@ -12,8 +12,8 @@ readonly NOTHING_MATCHED=1 BAD_USAGE=2 BAD_CONFIG=3 ALREADY_REQUESTED=4 CANNOT_W
 readonly MIN_INTERVAL_MS=10 MAX_INTERVAL_MS=60000 MAX_ENTRIES=200 MAX_FILE_BYTES=524288 MAX_WARNINGS=20
 readonly COMM_BYTES=15 # length to which the kernel cuts a command name (TASK_COMM_LEN without the NUL)
 readonly PF_KTHREAD=0x200000 PF_EXITING=0x4
-readonly STALL_SECONDS=2    # time without output after which a scan is abandoned
-readonly RETRY_SECONDS=60   # time after which pgrep and blocked processes are tried again
+readonly STALL_SECONDS=2  # time without output after which a scan is abandoned
+readonly RETRY_SECONDS=60 # time after which pgrep and blocked processes are tried again
 readonly REASON_BYTES=256
 readonly REFUSALS=5
 readonly PATTERN_BYTES=64 # length of a substring that pgrep searches for; the rest is compared afterwards
