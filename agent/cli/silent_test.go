@@ -17,4 +17,7 @@ func TestStatus_FailsForADeadAgent(t *testing.T) {
 		s := status{Node: nodeStatus{Standing: node.Present}, Agent: &agent, Silent: expired(agent, now)}
 		require.Equal(t, want, s.code(), renewedAt)
 	}
+	slow := reclaim.AgentState{RenewedAt: "2026-04-20T18:54:00Z", SlowRenewal: true}
+	require.False(t, expired(slow, now))
+	require.True(t, expired(slow, now.Add(11*time.Second)))
 }

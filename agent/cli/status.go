@@ -99,10 +99,10 @@ func newStatus(ctx context.Context, env Env, o *options) status {
 	return s
 }
 
-// expired reports whether a state that this host has written is older than reclaim.RenewTimeout.
+// expired reports whether a state that this host has written is older than its timeout.
 func expired(state reclaim.AgentState, now time.Time) bool {
 	renewed, err := time.Parse(time.RFC3339, state.RenewedAt)
-	return err == nil && now.Sub(renewed) > reclaim.RenewTimeout
+	return err == nil && now.Sub(renewed) > state.Timeout()
 }
 
 // firstView returns the first view of the Node, or Away after statusTimeout.

@@ -36,6 +36,8 @@ type Snapshot struct {
 	Present bool
 	// Own is true when that file was not written by the controller.
 	Own bool
+	// SlowRenewal is true when that file has the line reclaim.ConfigSlowRenewal.
+	SlowRenewal bool
 	// Fault is why the file on disk is not in force. It is nil if the file is valid or missing.
 	Fault error
 	// Warnings name the entries of the file that are skipped, or probably mistakes.
@@ -75,7 +77,8 @@ func read(path string, check func(reclaim.Config) error) (Snapshot, error) {
 	if err == nil && check(c) != nil { // check reads /proc, so it is not called per entry without need
 		c, warnings, err = reclaim.Load(path, data, check)
 	}
-	return Snapshot{Config: c, Present: true, Own: !bytes.HasPrefix(data, []byte(reclaim.ConfigHeader)), Warnings: warnings}, err
+	own, slow := !bytes.HasPrefix(data, []byte(reclaim.ConfigHeader)), bytes.Contains(data, []byte(reclaim.ConfigSlowRenewal))
+	return Snapshot{Config: c, Present: true, Own: own, SlowRenewal: slow, Warnings: warnings}, err
 }
 
 // readStart reads no more of a file than Load needs to find that it is too large.
@@ -155,13 +158,14 @@ func (f *File) next() Snapshot {
 	case errors.Is(err, fs.ErrNotExist):
 		return Snapshot{Config: reclaim.Config{PollIntervalMS: reclaim.DefaultPollIntervalMS}}
 	case err != nil:
-		return Snapshot{Config: f.current.Config, Present: f.current.Present, Own: f.current.Own, Fault: err}
+		return Snapshot{Config: f.current.Config, Present: f.current.Present, Own: f.current.Own, SlowRenewal: f.current.SlowRenewal, Fault: err}
 	}
 	return s
 }
 
 func same(a, b Snapshot) bool {
-	return reflect.DeepEqual(a.Config, b.Config) && a.Present == b.Present && a.Own == b.Own && text(a.Fault) == text(b.Fault)
+	return reflect.DeepEqual(a.Config, b.Config) && a.Present == b.Present && a.Own == b.Own && a.SlowRenewal == b.SlowRenewal &&
+		text(a.Fault) == text(b.Fault)
 }
 
 func text(err error) string {

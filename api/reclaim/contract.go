@@ -71,10 +71,12 @@ const (
 )
 
 // An armed agent changes AgentState.RenewedAt every RenewInterval. After RenewTimeout without a
-// change, it counts as not armed.
+// change, it counts as not armed. With ConfigSlowRenewal it uses SlowRenewInterval, at which the
+// kubelet writes an unchanged Node, because each write reaches every watcher of Nodes.
 const (
-	RenewInterval = 50 * time.Second
-	RenewTimeout  = 2 * time.Minute
+	RenewInterval     = 50 * time.Second
+	RenewTimeout      = 2 * time.Minute
+	SlowRenewInterval = 5 * time.Minute
 )
 
 // AgentState is the state that the agent writes on its Node.
@@ -95,6 +97,8 @@ type AgentState struct {
 	// RenewedAt is the time of an armed agent's last report, RFC 3339 in UTC. Only its change
 	// counts, because the host's clock may be wrong. A state without it does not expire.
 	RenewedAt string `json:"renewedAt,omitempty"`
+	// SlowRenewal reports whether RenewedAt changes every SlowRenewInterval.
+	SlowRenewal bool `json:"slowRenewal,omitempty"`
 	// OwnList reports whether the configuration in force lacks ConfigHeader, so that it is maintained
 	// on the host and does not follow spec.killIfCommands.
 	OwnList bool `json:"ownList,omitempty"`
@@ -102,3 +106,8 @@ type AgentState struct {
 
 // ConfigHeader is the beginning of every reclaim.toml that the controller writes.
 const ConfigHeader = "# spec.killIfCommands of ScheduledMachine "
+
+// ConfigSlowRenewal is a line of reclaim.toml by which the controller accepts SlowRenewInterval. It
+// is a comment, because earlier agents refuse unknown keys. An earlier controller rewrites the file
+// without it, so that a downgrade takes no agent for silent.
+const ConfigSlowRenewal = "# renewal: slow"

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 )
 
 // maxStateBytes limits the length of AnnotationAgentState. The agent writes about 150 bytes, and at
@@ -26,6 +27,17 @@ func ShortEntries(entries []string) []string {
 	}
 	return short
 }
+
+// Interval returns the time between two changes of RenewedAt.
+func (s AgentState) Interval() time.Duration {
+	if s.SlowRenewal {
+		return SlowRenewInterval
+	}
+	return RenewInterval
+}
+
+// Timeout returns the time without a change of RenewedAt after which the agent counts as not armed.
+func (s AgentState) Timeout() time.Duration { return s.Interval() + RenewTimeout - RenewInterval }
 
 // MarshalJSON also writes the mode under its deprecated key.
 func (s AgentState) MarshalJSON() ([]byte, error) {

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -76,7 +75,8 @@ func (m *memory) recall(key childcluster.ClusterKey, o *observed, machines []des
 	for i := range machines {
 		if d := &machines[i]; d.wantsAgent() {
 			h := nodes[d.node.Name].next(o, *d, now)
-			h.expired = stateOf(d.node).RenewedAt != "" && !pending(h.reportedAt.Add(reclaim.RenewTimeout))
+			state := stateOf(d.node)
+			h.expired = state.RenewedAt != "" && !pending(h.reportedAt.Add(state.Timeout()))
 			nodes[d.node.Name], d.expired = h, h.expired
 			d.yields = o.foreign(*d) && (d.unmapped || pending(h.lostAt.Add(yieldDelay)))
 		}

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -25,9 +26,8 @@ const (
 	// setUpTimeout is how long the commands of a join may run before nodeTimeout begins. They may
 	// install drivers, or download k0s over a slow link.
 	setUpTimeout = time.Hour
-	// startDelay is how long a new leader replaces nothing. An agent that was armed while no
-	// controller ran loses its taint only with its next renewal.
-	startDelay = 90 * time.Second
+	// renewalDelay is how long a renewal of the agent may take after an outage.
+	renewalDelay = 40 * time.Second
 )
 
 // Parts of the message of the condition Replacement.
@@ -63,12 +63,22 @@ func (r *Reconciler) checkHealth(ctx context.Context, s *scope) (wait, error) {
 	}
 	limit, missing, remedy := s.describeHealth(reason)
 	end := s.since(v1alpha1.ConditionAwaitingNode).Add(limit)
-	if until := s.next(end, r.started.Load().Add(startDelay)); !until.IsZero() {
+	if until := s.next(end, r.started.Load().Add(s.startDelay())); !until.IsZero() {
 		s.confirm(v1alpha1.ConditionAwaitingNode, reason, fmt.Sprintf(
 			"The machine has no %s, so it takes no new pods, and is replaced at %s if that lasts", missing, clock(end)))
 		return wait{until: s.next(until, probe)}, nil
 	}
 	return r.beginReplacement(ctx, s, reason, fmt.Sprintf(causePrefix+"%s for %.0f minutes", missing, limit.Minutes()), remedy)
+}
+
+// startDelay returns how long a new leader replaces nothing. An agent that was armed while no
+// controller ran loses its taint only with its next renewal.
+func (s *scope) startDelay() time.Duration {
+	var state reclaim.AgentState
+	if s.node != nil {
+		state, _ = reclaim.ParseAgentState(s.node.AgentState) // an invalid state is empty
+	}
+	return state.Interval() + renewalDelay
 }
 
 func (s *scope) describeHealth(reason string) (limit time.Duration, missing, remedy string) {

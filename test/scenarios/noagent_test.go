@@ -155,7 +155,7 @@ func TestNoAgent_DeadAgentLosesItsMachine(t *testing.T) {
 		d.Break(sim.AgentDead)
 		d.Break(sim.PodsStuck)
 		tainted := func() bool { return childcluster.NodeOf(d.Node()).NotArmed }
-		d.w.Await("the Node is tainted", reclaim.RenewTimeout+time.Second, tainted)
+		d.w.Await("the Node is tainted", 371*time.Second, tainted)
 		require.Contains(t, d.Node().Spec.Taints, own)
 		d.w.KillLeader()
 		d.w.Always("the Node is tainted", 5*time.Minute, tainted)
@@ -171,7 +171,7 @@ func TestNoAgent_EndsALongGracePeriod(t *testing.T) {
 	withLent(t, `"gracefulShutdownTimeout":"24h"`, func(_ *testing.T, d desk) {
 		d.spec(specDisabled)
 		d.Break(sim.AgentDead)
-		d.w.Await("the host is clean", 13*time.Minute, d.Clean)
+		d.w.Await("the host is clean", 17*time.Minute, d.Clean)
 	})
 }
 
@@ -179,7 +179,7 @@ func TestNoAgent_RejectedTaintRemovesTheMachine(t *testing.T) {
 	withLent(t, "", func(t *testing.T, d desk) {
 		d.forbid("patch Node")
 		d.Break(sim.AgentDead)
-		d.w.Await("the host is clean", 14*time.Minute, d.Clean)
+		d.w.Await("the host is clean", 18*time.Minute, d.Clean)
 		require.Contains(t, d.Condition(v1alpha1.ConditionReplacement).Message, "to change taints")
 	})
 }

@@ -44,7 +44,7 @@ func TestReplacement_SparesAMachineWhoseProviderIDIsCopied(t *testing.T) {
 		d.add("").await("the Node takes pods", d.Schedulable)
 		d.w.Always("the Node takes pods", 30*time.Minute, d.Schedulable)
 		d.Break(sim.AgentDead)
-		d.w.Await("the host is clean", 20*time.Minute, d.Clean)
+		d.w.Await("the host is clean", 24*time.Minute, d.Clean)
 	})
 }
 

@@ -3,6 +3,7 @@ package sim
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +11,9 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
+
+// EarlierAgent renews its state every 50 s, and does not signal the guard.
+const EarlierAgent Defect = "the agent is of version 1.2.0"
 
 // agent is the node agent with its installer.
 type agent struct {
@@ -87,7 +91,7 @@ func (a *agent) escalate() {
 	if !h.cutOff() && h.node != nil {
 		a.suspended = h.node.Annotations[reclaim.AnnotationSuspended] == "true"
 	}
-	if !a.armed || a.suspended || a.matched == "" && !requests(h.node) {
+	if !a.armed || a.suspended || h.has(EarlierAgent) || a.matched == "" && !requests(h.node) {
 		a.openSince = time.Time{}
 		return
 	}
@@ -157,9 +161,19 @@ func (a *agent) report(state *reclaim.AgentState) {
 	}
 	if h.Renews {
 		state.RenewedAt = time.Now().UTC().Format(time.RFC3339)
-		h.during(reclaim.RenewInterval, func() { a.report(state) })
+		state.SlowRenewal = !h.has(EarlierAgent) && strings.Contains(a.text, reclaim.ConfigSlowRenewal)
+		h.during(state.Interval(), func() { a.report(state) })
 	}
-	if !h.cutOff() {
+	a.write(state, state.RenewedAt)
+}
+
+// write stores a state, and retries until it is outdated.
+func (a *agent) write(state *reclaim.AgentState, renewedAt string) {
+	switch {
+	case !a.armed || a.state != state || state.RenewedAt != renewedAt:
+	case a.h.cutOff():
+		a.h.during(20*time.Second, func() { a.write(state, renewedAt) })
+	default:
 		encoded, _ := json.Marshal(state) // strings alone
 		a.annotate(map[string]string{reclaim.AnnotationAgentState: string(encoded)})
 	}
