@@ -153,6 +153,11 @@ func GetStuckInfrastructure(ctx context.Context, c client.Reader, sm *v1alpha1.S
 	if !deleted || now.Before(deletion.Since.Add(StuckDelay)) {
 		return nil, nil
 	}
+	return GetInfrastructure(ctx, c, sm, machine)
+}
+
+// GetInfrastructure is GetOwned for the infrastructure object of a Machine.
+func GetInfrastructure(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	object, err := InfrastructureOf(sm, machine)
 	if err != nil {
 		return nil, nil //nolint:nilerr // no object was created from an invalid template

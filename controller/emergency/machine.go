@@ -67,11 +67,7 @@ func (r *Reconciler) deleteInfrastructure(ctx context.Context, s *scope, machine
 	if err != nil || cluster == nil || capi.Paused(cluster) {
 		return err
 	}
-	object, err := capi.InfrastructureOf(s.sm, machine)
-	if err != nil {
-		return err
-	}
-	object, err = capi.GetOwned(ctx, r.Live, s.sm, machine, object)
+	object, err := capi.GetInfrastructure(ctx, r.Live, s.sm, machine)
 	if err != nil || object == nil {
 		return err
 	}

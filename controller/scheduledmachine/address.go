@@ -102,8 +102,7 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 	if err != nil || machine == nil {
 		return false, withoutNames(ctx, err)
 	}
-	theirs := &scope{sm: other, machine: machine, now: s.now}
-	object, err := r.readInfrastructure(ctx, theirs)
+	object, err := capi.GetInfrastructure(ctx, r.Live, other, machine)
 	if err != nil || object == nil {
 		return false, withoutNames(ctx, err)
 	}
@@ -112,7 +111,7 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 	}
 	first, recorded := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	provisioned, _ := capi.InfrastructureReady(machine)
-	mayJoin := k0smotron.FailureMessage(object) == "" && theirs.machineAge() < joinLimit
+	mayJoin := k0smotron.FailureMessage(object) == "" && s.now.Sub(machine.GetCreationTimestamp().Time) < joinLimit
 	return loginAddress(object) == address && (!recorded || first == address) && (provisioned || mayJoin), nil
 }
 

@@ -109,12 +109,7 @@ func (s *scope) machineReady() verdict {
 	if ready, why := capi.InfrastructureReady(s.machine); !ready {
 		return no(v1alpha1.ReasonWaitingForInfrastructure, cmp.Or(why, "Waiting for the infrastructure provider to set up the host"))
 	}
-	return s.nodeVerdict()
-}
-
-func (s *scope) nodeVerdict() verdict {
-	reachable := s.condition(v1alpha1.ConditionChildClusterReachable)
-	switch {
+	switch reachable := s.condition(v1alpha1.ConditionChildClusterReachable); {
 	case s.identity.Mismatch != "":
 		return no(v1alpha1.ReasonNodeIdentityMismatch, s.identity.Mismatch)
 	case reachable.status == metav1.ConditionFalse:

@@ -149,7 +149,7 @@ func (r *Reconciler) expectsNode(ctx context.Context, s *scope) (bool, error) {
 
 // hostIsSetUp is expectsNode for a host whose kubelet does not report.
 func (r *Reconciler) hostIsSetUp(ctx context.Context, s *scope) (bool, error) {
-	object, err := r.readInfrastructure(ctx, s)
+	object, err := capi.GetInfrastructure(ctx, r.Live, s.sm, s.machine)
 	if err != nil || object == nil {
 		return err == nil, err // no Node can follow without the infrastructure object
 	}

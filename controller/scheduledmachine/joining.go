@@ -36,7 +36,7 @@ func (r *Reconciler) followJoin(ctx context.Context, s *scope) (wait, error) {
 	if !k0smotron.GetsJoinCheck(s.sm) || !capi.BootstrapDataReady(s.machine) {
 		return wait{}, nil
 	}
-	object, err := r.readInfrastructure(ctx, s)
+	object, err := capi.GetInfrastructure(ctx, r.Live, s.sm, s.machine)
 	if err != nil || object == nil {
 		return wait{}, err
 	}

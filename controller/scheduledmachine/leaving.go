@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -52,14 +53,10 @@ func (s *scope) beginShutdown() {
 	if s.condition(v1alpha1.ConditionShuttingDown).reason == v1alpha1.ReasonPaused {
 		record.StartedAt, record.DrainStartedAt, record.DrainedAt = now, nil, nil
 	}
-	if now.Before(&record.StartedAt) {
-		record.StartedAt = now
-	}
-	if record.DrainStartedAt != nil && now.Before(record.DrainStartedAt) {
-		record.DrainStartedAt = &now
-	}
-	if record.DrainedAt != nil && now.Before(record.DrainedAt) {
-		record.DrainedAt = &now
+	for _, at := range []*metav1.MicroTime{&record.StartedAt, record.DrainStartedAt, record.DrainedAt} {
+		if now.Before(at) {
+			*at = now
+		}
 	}
 }
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -119,13 +117,4 @@ func (r *Reconciler) readNode(ctx context.Context, s *scope) (_ wait, err error)
 		s.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: name, MachineID: id}
 	}
 	return wait{}, nil
-}
-
-// readInfrastructure returns the Machine's infrastructure object from the API server, or nil.
-func (r *Reconciler) readInfrastructure(ctx context.Context, s *scope) (*unstructured.Unstructured, error) {
-	object, err := capi.InfrastructureOf(s.sm, s.machine)
-	if err != nil {
-		return nil, nil //nolint:nilerr // creating it has reported the error
-	}
-	return capi.GetOwned(ctx, r.Live, s.sm, s.machine, object)
 }

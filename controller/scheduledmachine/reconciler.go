@@ -206,12 +206,9 @@ func (r *Reconciler) affectedMachines(ctx context.Context, changed client.Object
 	if !claimed || node == object.GetName() {
 		return requests
 	}
-	all, err := capi.ListMachines(ctx, r.Client, r.Version, object.GetNamespace())
-	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Listing the Machines that claim a Node failed", "node", node)
-	}
+	all, _ := capi.ListMachines(ctx, r.Client, r.Version, object.GetNamespace()) // a synced cache does not fail
 	for i := range all {
-		if other, _ := capi.NodeRef(&all[i]); other == node && all[i].GetName() != object.GetName() {
+		if other, _ := capi.NodeRef(&all[i]); other == node {
 			requests = append(requests, capi.MachineOwner(ctx, &all[i])...)
 		}
 	}
