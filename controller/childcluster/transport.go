@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
+
+	"5spot.finos.org/node-reclaim/controller/idlewatch"
 )
 
 // HTTP/2 pings distinguish a slow connection from a dead one, which is closed with all its calls.
@@ -46,7 +48,7 @@ func newHTTPClient(ctx context.Context, config *rest.Config) (*http.Client, erro
 		return nil, fmt.Errorf("setting up authentication: %w", err)
 	}
 	return &http.Client{
-		Transport: limited{authenticated},
+		Transport: limited{idlewatch.Wrap(authenticated)},
 		// A tenant's API server must not send the controller, with its credential, to another address.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}, nil

@@ -25,6 +25,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/controller/idlewatch"
 	"5spot.finos.org/node-reclaim/controller/jointoken"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/setup"
@@ -85,6 +86,8 @@ const stopTimeout = 1500 * time.Millisecond
 
 func newManager(ctx context.Context, cluster *rest.Config, o Options) (ctrl.Manager, error) {
 	cluster.QPS = -1 // no client-side limit: an emergency is a burst, and the API server has its own limits
+	cluster = rest.CopyConfig(cluster)
+	cluster.Wrap(idlewatch.Wrap)
 	scheme := runtime.NewScheme()
 	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(scheme))
