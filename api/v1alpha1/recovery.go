@@ -1,6 +1,10 @@
 package v1alpha1
 
-import "strings"
+import (
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // AgentCheckAnnotation on a ScheduledMachine changes the rule that its Node takes pods only while
 // the agent is armed.
@@ -46,12 +50,39 @@ const (
 	// The reason is ReasonNodeNotReady or ReasonAgentNotArmed. If it lasts, the Machine is replaced.
 	ConditionAwaitingNode = "AwaitingNode"
 	// ConditionReplacement, present while true: a Machine was replaced, and no later one has worked
-	// for an hour. The age of the condition determines the pause between two joins.
+	// for an hour. status.replacement has the details.
 	ConditionReplacement = "Replacement"
 	// ConditionAddressInUse, present while true: no Machine is created, because another
 	// ScheduledMachine uses the same host.
 	ConditionAddressInUse = "AddressInUse"
+	// ConditionSharedOutage, present while the machine does not work for a cause that others share: it
+	// is not replaced, and its pods are not released. It is False for ten minutes afterwards.
+	ConditionSharedOutage = "SharedOutage"
 )
+
+// Reasons of the condition SharedOutage.
+const (
+	// ReasonMostNodesDown: most lent Nodes of the cluster are not Ready or have no armed agent.
+	ReasonMostNodesDown = "MostNodesDown"
+	// ReasonAgentRollout: the Node has no armed agent while the agent's DaemonSet is being updated.
+	ReasonAgentRollout = "AgentRollout"
+	// ReasonRecovering: the outage is over, and the machine gets time to recover, too.
+	ReasonRecovering = "Recovering"
+)
+
+// ReplacementStatus is the record of the broken Machines since the machine last worked.
+type ReplacementStatus struct {
+	// attempts is their number. The pause between two joins grows with it.
+	Attempts int32 `json:"attempts"`
+	// reason is why the last one was removed: NodeNotReady, AgentNotArmed or AddressInUse.
+	Reason string `json:"reason"`
+	// failedAt is when its removal began.
+	FailedAt metav1.Time `json:"failedAt"`
+	// alone is true if another machine of the cluster began to work before that, and after the previous
+	// failure. Otherwise the next such machine ends the pause.
+	// +optional
+	Alone bool `json:"alone,omitempty"`
+}
 
 // Reasons of these conditions. The first reason of Replacement is ReasonRemoving.
 const (

@@ -12,6 +12,9 @@ const (
 	// UnclaimedAnnotation is on a lent Node that a controller is going to delete, because it has no
 	// Machine for it. A controller that has the Machine removes the annotation, which keeps the Node.
 	UnclaimedAnnotation = "5spot.finos.org/unclaimed"
+	// CordonedAnnotation is "true" on a Node that the controller has cordoned for a shutdown. Unlike
+	// status.shutdown, it survives a restore of the management cluster.
+	CordonedAnnotation = "5spot.finos.org/cordoned"
 )
 
 // Condition types for removals that are not complete.

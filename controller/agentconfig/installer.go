@@ -6,10 +6,12 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/metrics"
 )
 
 const (
@@ -27,9 +29,7 @@ func exemptWithoutInstaller(ctx context.Context, connection *childcluster.Connec
 		return false
 	}
 	var found appsv1.DaemonSetList
-	err := connection.Do(ctx, func(ctx context.Context) error {
-		return connection.Client.List(ctx, &found, client.MatchingLabels{"app.kubernetes.io/name": installerName}, client.Limit(1))
-	})
+	err := listInstaller(ctx, connection, &found, client.Limit(1))
 	for i, d := range machines {
 		machines[i].noInstaller = err == nil && len(found.Items) == 0 && d.dependsOnInstaller()
 	}
@@ -41,4 +41,32 @@ func exemptWithoutInstaller(ctx context.Context, connection *childcluster.Connec
 func (d desired) dependsOnInstaller() bool {
 	check, _ := d.sm.AgentCheck()
 	return check == v1alpha1.AgentCheckAuto && d.wantsAgent() && d.node.AgentState == ""
+}
+
+// RollsOut reports whether the installer's DaemonSet has Nodes left to update. It returns false if
+// that cannot be read.
+func RollsOut(ctx context.Context, connection *childcluster.Connection) bool {
+	var found appsv1.DaemonSetList
+	return listInstaller(ctx, connection, &found) == nil && slices.ContainsFunc(found.Items, func(d appsv1.DaemonSet) bool {
+		// A Node that has just joined has no pod yet, so it does not count.
+		return d.Spec.UpdateStrategy.Type != appsv1.OnDeleteDaemonSetStrategyType && d.Status.UpdatedNumberScheduled < d.Status.CurrentNumberScheduled
+	})
+}
+
+// Installs reports whether the installer's image is being pulled on a Node without an error so far,
+// or its container has just started. It returns false if that cannot be read.
+func Installs(ctx context.Context, connection *childcluster.Connection, node string, now time.Time) bool {
+	var found corev1.PodList
+	return listInstaller(ctx, connection, &found, client.MatchingFields{"spec.nodeName": node}) == nil && slices.ContainsFunc(found.Items, func(p corev1.Pod) bool {
+		return slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
+			return c.State.Waiting != nil && c.State.Waiting.Reason == "ContainerCreating" ||
+				c.State.Running != nil && c.RestartCount == 0 && now.Sub(c.State.Running.StartedAt.Time) < metrics.ArmingDelay
+		})
+	})
+}
+
+func listInstaller(ctx context.Context, connection *childcluster.Connection, into client.ObjectList, options ...client.ListOption) error {
+	return connection.Do(ctx, func(ctx context.Context) error {
+		return connection.Client.List(ctx, into, append(options, client.MatchingLabels{"app.kubernetes.io/name": installerName})...)
+	})
 }

@@ -29,7 +29,8 @@ type Node struct {
 	// Deleted reports whether the Node is terminating.
 	Deleted                               bool
 	ProviderID, MachineID, KubeletVersion string
-	Unschedulable                         bool
+	// Cordoned reports whether the Node has CordonedAnnotation.
+	Unschedulable, Cordoned bool
 
 	// Ready and Silent report whether the condition Ready is True or Unknown. A Node is silent when its
 	// kubelet has stopped reporting, as after the host was switched off; it ends no pod then. Since and
@@ -95,7 +96,7 @@ func fromStripped(from *corev1.Node) *Node {
 		Unschedulable: from.Spec.Unschedulable, OutOfService: slices.ContainsFunc(from.Spec.Taints, IsOutOfService),
 		Requested: from.Annotations[reclaim.AnnotationRequested] == "true", AgentState: from.Annotations[reclaim.AnnotationAgentState],
 		LentTo: from.Annotations[v1alpha1.LentToAnnotation], Unclaimed: from.Annotations[v1alpha1.UnclaimedAnnotation],
-		Suspended: from.Annotations[reclaim.AnnotationSuspended] == "true", MachineName: from.Labels[MachineNameLabel], stripped: from,
+		Suspended: from.Annotations[reclaim.AnnotationSuspended] == "true", MachineName: from.Labels[MachineNameLabel], Cordoned: from.Annotations[v1alpha1.CordonedAnnotation] == "true", stripped: from,
 	}
 	n.ProjectedBy, n.Marked = from.Annotations[reclaim.LabelProjectedBy]
 	n.AgentLabel, n.Labelled = from.Labels[reclaim.LabelAgent]

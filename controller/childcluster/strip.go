@@ -24,6 +24,7 @@ func nodeAnnotations() map[string]int {
 		reclaim.AnnotationAgentState:  4096 + 1,
 		reclaim.AnnotationSuspended:   len("true") + 1,
 		reclaim.LabelProjectedBy:      64,
+		v1alpha1.CordonedAnnotation:   len("true"),
 		v1alpha1.LentToAnnotation:     128,
 		v1alpha1.UnclaimedAnnotation:  len(UnclaimedCordoned),
 	}

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/util/retry"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -43,6 +44,7 @@ func TakeOutOfService(ctx context.Context, connection *childcluster.Connection, 
 func ReturnToService(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, unschedulable bool) error {
 	return updateService(ctx, connection, node, func(live *corev1.Node) error {
 		live.Spec.Taints, live.Spec.Unschedulable = slices.DeleteFunc(live.Spec.Taints, childcluster.IsOutOfService), unschedulable
+		delete(live.Annotations, v1alpha1.CordonedAnnotation)
 		return nil
 	})
 }

@@ -132,7 +132,7 @@ func (m *Metrics) Request(outcome Outcome) { m.requests.WithLabelValues(string(o
 // AddWaiting changes the number of requests that wait.
 func (m *Metrics) AddWaiting(change int) { m.waiting.Add(float64(change)) }
 
-// Replacement counts the removal of a broken Machine, by the reason of its condition AwaitingNode.
+// Replacement counts the removal of a broken Machine, by status.replacement.reason.
 func (m *Metrics) Replacement(reason string) { m.replacements.WithLabelValues(reason).Inc() }
 
 // Drain counts a drain that ended.

@@ -152,7 +152,13 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 	machines[2] = metrics.MachineOf(&v1alpha1.ScheduledMachineStatus{Conditions: []metav1.Condition{
 		{Type: v1alpha1.ConditionHostNotClean, Reason: v1alpha1.ReasonKubeletRuns},
 		{Type: v1alpha1.ConditionSpotScheduleResolved, Status: metav1.ConditionFalse},
+		{Type: v1alpha1.ConditionSharedOutage, Status: metav1.ConditionTrue},
 	}})
+	expect(t, registry, "fivespot_shared_outage_machines", `
+		# HELP fivespot_shared_outage_machines Machines that do not work for a cause that others share, and are not replaced.
+		# TYPE fivespot_shared_outage_machines gauge
+		fivespot_shared_outage_machines 1
+	`)
 	expect(t, registry, "fivespot_unresolved_schedules", `
 		# HELP fivespot_unresolved_schedules ScheduledMachines whose schedule provider gives no answer.
 		# TYPE fivespot_unresolved_schedules gauge

@@ -33,6 +33,8 @@ type Machine struct {
 	Unarmed bool
 	// Broken reports whether the Machine was replaced, and no later one works yet.
 	Broken bool
+	// Outage reports whether the condition SharedOutage is True.
+	Outage bool
 	// Unresolved reports whether the schedule refers to a provider that gives no answer.
 	Unresolved bool
 }
@@ -42,7 +44,7 @@ const ArmingDelay = 2 * time.Minute
 
 // MachineOf returns the labels of a ScheduledMachine.
 func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
-	machine := Machine{Phase: status.Phase, Scheduled: status.InSchedule}
+	machine := Machine{Phase: status.Phase, Scheduled: status.InSchedule, Outage: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionSharedOutage)}
 	machine.Unresolved = meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionSpotScheduleResolved)
 	if unclean := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostNotClean); unclean != nil {
 		machine.NotClean = unclean.Reason
@@ -73,6 +75,7 @@ func RegisterState(registry prometheus.Registerer, sources Sources) error {
 		unarmed:    gauge("unarmed_nodes", "Nodes that have been without an armed agent for two minutes."),
 		broken:     gauge("broken_machines", "Machines that were replaced and do not work yet."),
 		unresolved: gauge("unresolved_schedules", "ScheduledMachines whose schedule provider gives no answer."),
+		outage:     gauge("shared_outage_machines", "Machines that do not work for a cause that others share, and are not replaced."),
 		children:   gauge("child_clusters", "Child clusters of ScheduledMachines by state: connected or lost.", "state"),
 		leader:     gauge("leader", "1 on the leader, 0 on a standby replica."),
 		suspended:  gauge("eject_suspended", "1 while --suspend-eject suspends the removals that Nodes request."),
@@ -88,13 +91,13 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 }
 
 type stateCollector struct {
-	sources                                                                      Sources
-	machines, notClean, unarmed, broken, unresolved, children, leader, suspended *prometheus.Desc
+	sources                                                                              Sources
+	machines, notClean, unarmed, broken, unresolved, outage, children, leader, suspended *prometheus.Desc
 }
 
 // Describe implements prometheus.Collector.
 func (c *stateCollector) Describe(to chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.unarmed, c.broken, c.unresolved, c.children, c.leader, c.suspended} {
+	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.unarmed, c.broken, c.unresolved, c.outage, c.children, c.leader, c.suspended} {
 		to <- desc
 	}
 }
@@ -105,7 +108,7 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(value), labels...)
 	}
 	counts, notClean := map[Machine]int{}, map[string]int{}
-	var unarmed, broken, unresolved int
+	var unarmed, broken, unresolved, outage int
 	for _, machine := range c.sources.Machines() {
 		if machine.Phase == "" {
 			machine.Phase = v1alpha1.PhasePending
@@ -113,10 +116,11 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 		counts[Machine{Phase: machine.Phase, Scheduled: machine.Scheduled}]++
 		notClean[machine.NotClean]++
 		unarmed, broken = unarmed+number(machine.Unarmed), broken+number(machine.Broken)
-		unresolved += number(machine.Unresolved)
+		unresolved, outage = unresolved+number(machine.Unresolved), outage+number(machine.Outage)
 	}
 	send(c.unarmed, unarmed)
 	send(c.broken, broken)
+	send(c.outage, outage)
 	send(c.unresolved, unresolved)
 	for _, reason := range []string{v1alpha1.ReasonHostSilent, v1alpha1.ReasonKubeletRuns, v1alpha1.ReasonHostCleansUp} {
 		send(c.notClean, notClean[reason], reason)

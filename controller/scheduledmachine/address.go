@@ -13,12 +13,14 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -80,13 +82,50 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 			users = append(users, "another ScheduledMachine") // its name is not this tenant's to know
 		}
 	}
-	if len(users) == 0 {
-		return wait{}, nil
+	message, err := r.describeFormerUser(ctx, s, address)
+	if len(users) > 0 {
+		message = fmt.Sprintf("Host %s is in use by %s, so no Machine is created; correct the address in spec.infrastructureSpec, "+
+			"or give the two schedules that do not overlap", address, slices.Min(users))
 	}
-	message := fmt.Sprintf("Host %s is in use by %s, so no Machine is created; correct the address in spec.infrastructureSpec, "+
-		"or give the two schedules that do not overlap", address, slices.Min(users))
+	if err != nil || message == "" {
+		return wait{}, err
+	}
 	s.confirm(v1alpha1.ConditionAddressInUse, v1alpha1.ReasonAddressInUse, message)
 	return wait{message: message, until: s.after(addressCheckInterval)}, nil
+}
+
+// describeFormerUser returns the message about a Machine of the Cluster that has joined at the address
+// before its host moved, or "". Its Node keeps that providerID, so Cluster API would map a new Machine
+// to it.
+func (r *Reconciler) describeFormerUser(ctx context.Context, s *scope, address string) (string, error) {
+	machines, err := capi.ListMachines(ctx, r.Client, r.Version, s.sm.Namespace)
+	for i := range machines {
+		recorded, _, _ := unstructured.NestedString(machines[i].Object, "metadata", "annotations", v1alpha1.AddressAnnotation)
+		if recorded != address || machines[i].GetLabels()[capi.ClusterNameLabel] != s.sm.Spec.ClusterName {
+			continue
+		}
+		if provisioned, _ := capi.InfrastructureReady(&machines[i]); provisioned {
+			return fmt.Sprintf("Machine %s has joined at the address %s, so no Machine is created until that one is gone. "+
+				"It is replaced within minutes if it works and its ScheduledMachine has another address", machines[i].GetName(), address), nil
+		}
+	}
+	return "", err
+}
+
+// yieldAddress replaces the Machine of a host that has moved, if another machine waits for its former
+// address.
+func (r *Reconciler) yieldAddress(ctx context.Context, s *scope) (wait, error) {
+	former := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
+	if former == "" || former == addressOf(s.sm) || s.child == nil {
+		return wait{}, nil
+	}
+	others, err := childcluster.MachinesOf(ctx, r.Client, childcluster.Key(s.sm))
+	for _, other := range others {
+		if addressOf(other) == former && meta.IsStatusConditionTrue(other.Status.Conditions, v1alpha1.ConditionAddressInUse) {
+			return r.beginReplacement(ctx, s, v1alpha1.ReasonAddressInUse, "The machine has joined at an address that is now that of "+other.Name, "No action is needed")
+		}
+	}
+	return wait{until: s.after(healthCheckInterval)}, err
 }
 
 // usesHost reports whether another ScheduledMachine has a Machine on the host, or keeps the host for

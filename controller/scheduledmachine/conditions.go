@@ -64,9 +64,11 @@ func (s *scope) keep(kind string) verdict {
 	return s.condition(kind)
 }
 
+func (s *scope) isConfirmed(kind string) bool { return slices.Contains(s.confirmed, kind) }
+
 func (s *scope) setConditions(current row, message string) {
-	for _, kind := range []string{v1alpha1.ConditionAwaitingNode, v1alpha1.ConditionAddressInUse, v1alpha1.ConditionNotBroughtOver} {
-		if !slices.Contains(s.confirmed, kind) {
+	for _, kind := range []string{v1alpha1.ConditionAwaitingNode, v1alpha1.ConditionSharedOutage, v1alpha1.ConditionAddressInUse, v1alpha1.ConditionNotBroughtOver} {
+		if !s.isConfirmed(kind) {
 			meta.RemoveStatusCondition(&s.sm.Status.Conditions, kind)
 		}
 	}

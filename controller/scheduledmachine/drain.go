@@ -157,7 +157,9 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 	if err := r.store(ctx, s); err != nil {
 		return err
 	}
-	return s.child.PatchNode(ctx, live.Name, live.UID, childcluster.NodePatch{Unschedulable: new(true)})
+	return s.child.PatchNode(ctx, live.Name, live.UID, childcluster.NodePatch{
+		Unschedulable: new(true), Annotations: map[string]any{v1alpha1.CordonedAnnotation: "true"},
+	})
 }
 
 // drainEnd returns the time at which the drain times out, or the zero time if it has no limit.

@@ -11,6 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -30,12 +31,6 @@ const (
 	renewalDelay = 40 * time.Second
 )
 
-// Parts of the message of the condition Replacement.
-const (
-	causePrefix = "The machine had no "
-	armedAgent  = "armed agent"
-)
-
 // checkHealth sets the condition AwaitingNode, and begins to replace the Machine when that has
 // lasted too long. The condition is the timer, so a restart of the controller does not reset it.
 func (r *Reconciler) checkHealth(ctx context.Context, s *scope) (wait, error) {
@@ -43,7 +38,7 @@ func (r *Reconciler) checkHealth(ctx context.Context, s *scope) (wait, error) {
 		s.keep(v1alpha1.ConditionAwaitingNode)
 		return wait{}, nil
 	}
-	if !s.replaceable() || s.works() {
+	if s.works() || !s.replaceable(ctx) {
 		return wait{}, nil
 	}
 	var probe time.Time
@@ -57,18 +52,34 @@ func (r *Reconciler) checkHealth(ctx context.Context, s *scope) (wait, error) {
 	if reason != s.condition(v1alpha1.ConditionAwaitingNode).reason {
 		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionAwaitingNode) // the timer begins again
 	}
-	if reason == v1alpha1.ReasonAgentNotArmed && s.predatesAgentCheck() {
-		s.confirm(v1alpha1.ConditionAwaitingNode, reason, "The machine has no armed agent, so it takes no new pods. It stays, because it joined before the upgrade")
-		return wait{}, nil
+	result, err := r.replaceWhenDue(ctx, s, reason)
+	result.until = s.next(result.until, probe)
+	return result, err
+}
+
+// replaceWhenDue sets the message of the condition AwaitingNode, or begins the replacement.
+func (r *Reconciler) replaceWhenDue(ctx context.Context, s *scope, reason string) (wait, error) {
+	limit, missing, remedy := nodeTimeout, "Ready Node", "Read `journalctl -u k0sworker` on the host, and the provider's log. Last state: "+s.machineReady().message
+	unarmed := reason == v1alpha1.ReasonAgentNotArmed
+	if unarmed {
+		limit, missing, remedy = agentTimeout, "armed agent", s.condition(v1alpha1.ConditionAgentReady).message
 	}
-	limit, missing, remedy := s.describeHealth(reason)
-	end := s.since(v1alpha1.ConditionAwaitingNode).Add(limit)
-	if until := s.next(end, r.started.Load().Add(s.startDelay())); !until.IsZero() {
-		s.confirm(v1alpha1.ConditionAwaitingNode, reason, fmt.Sprintf(
-			"The machine has no %s, so it takes no new pods, and is replaced at %s if that lasts", missing, clock(end)))
-		return wait{until: s.next(until, probe)}, nil
+	stays := func(why string, until time.Time) (wait, error) {
+		s.confirm(v1alpha1.ConditionAwaitingNode, reason, "The machine has no "+missing+", so it takes no new pods"+why)
+		return wait{until: until}, nil
 	}
-	return r.beginReplacement(ctx, s, reason, fmt.Sprintf(causePrefix+"%s for %.0f minutes", missing, limit.Minutes()), remedy)
+	since := s.since(v1alpha1.ConditionAwaitingNode)
+	switch until := s.next(since.Add(limit), r.started.Load().Add(s.startDelay())); {
+	case unarmed && s.predatesAgentCheck():
+		return stays(". It stays, because it joined before the upgrade", time.Time{})
+	case s.inOutage():
+		return stays(". It stays, because of the condition "+v1alpha1.ConditionSharedOutage, time.Time{})
+	case !until.IsZero():
+		return stays(", and is replaced at "+clock(since.Add(limit))+" if that lasts", until)
+	case s.node != nil && !s.node.Silent && !s.reached(since.Add(setUpTimeout)) && agentconfig.Installs(ctx, s.child, s.node.Name, s.now):
+		return stays(". It stays for up to an hour, because the agent's image is being pulled", s.after(time.Minute))
+	}
+	return r.beginReplacement(ctx, s, reason, fmt.Sprintf("The machine had no %s for %.0f minutes", missing, limit.Minutes()), remedy)
 }
 
 // startDelay returns how long a new leader replaces nothing. An agent that was armed while no
@@ -79,13 +90,6 @@ func (s *scope) startDelay() time.Duration {
 		state, _ = reclaim.ParseAgentState(s.node.AgentState) // an invalid state is empty
 	}
 	return state.Interval() + renewalDelay
-}
-
-func (s *scope) describeHealth(reason string) (limit time.Duration, missing, remedy string) {
-	if reason == v1alpha1.ReasonAgentNotArmed {
-		return agentTimeout, armedAgent, s.condition(v1alpha1.ConditionAgentReady).message
-	}
-	return nodeTimeout, "Ready Node", "Read `journalctl -u k0sworker` on the host, and the provider's log. Last state: " + s.machineReady().message
 }
 
 // diagnose returns the reason of the condition AwaitingNode. It returns "" if a new Machine would
@@ -104,9 +108,15 @@ func (r *Reconciler) diagnose(ctx context.Context, s *scope) (string, error) {
 }
 
 // replaceable reports whether the Machine can be judged and deleted. Without bootstrap data its
-// deletion would never end. With a Node of another machine, Cluster API would delete that Node.
-func (s *scope) replaceable() bool {
-	return s.child != nil && capi.BootstrapDataReady(s.machine) && s.identity.Mismatch == ""
+// deletion would never end. While it is mapped to the Node of another machine, Cluster API would
+// delete that Node.
+func (s *scope) replaceable(ctx context.Context) bool {
+	if s.child == nil || !capi.BootstrapDataReady(s.machine) {
+		return false
+	}
+	mapped, _ := capi.NodeRef(s.machine)
+	foreign, err := s.child.Node(ctx, mapped)
+	return s.identity.Mismatch == "" || foreign == nil && err == nil
 }
 
 func (s *scope) works() bool { return s.hasReadyNode() && !s.unarmed() }
@@ -122,7 +132,7 @@ func (s *scope) unarmed() bool {
 func (s *scope) predatesAgentCheck() bool {
 	_, recent := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	check, _ := s.sm.AgentCheck()
-	return !recent && check == v1alpha1.AgentCheckAuto && s.node.AgentState == ""
+	return !recent && s.node != nil && check == v1alpha1.AgentCheckAuto && s.node.AgentState == ""
 }
 
 // worksUnmapped reports whether the Node with the Machine's name works, although Cluster API has not

@@ -361,3 +361,16 @@ func TestJoins_FailedCreationDoesNotCount(t *testing.T) {
 	require.Nil(t, d.machine())
 	require.True(t, d.reconciler.Joins.begin(client.ObjectKey{Name: "another"}, 50, d.now))
 }
+
+func TestJoins_RetriesYieldAndHaveARate(t *testing.T) {
+	joins, a, b := &JoinQueue{Limit: 1}, client.ObjectKey{Name: "a"}, client.ObjectKey{Name: "b"}
+	require.True(t, joins.begin(a, 50, monday))
+	require.False(t, joins.begin(b, 50, monday))
+	require.False(t, joins.mayRetry(monday), "a host waits for its first attempt")
+	joins.end(b)
+	for range retryBurst {
+		require.True(t, joins.mayRetry(monday))
+	}
+	require.False(t, joins.mayRetry(monday))
+	require.True(t, joins.mayRetry(monday.Add(time.Second)))
+}

@@ -84,7 +84,7 @@ func refusalMessage(reason k0smotron.JoinRefusalReason) string {
 // tries to join the host again.
 func (r *Reconciler) retryJoin(ctx context.Context, s *scope, object *unstructured.Unstructured) error {
 	last, err := time.Parse(time.RFC3339, object.GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
-	if err == nil && s.now.Sub(last) < joinRetryInterval {
+	if err == nil && s.now.Sub(last) < joinRetryInterval || !r.Joins.mayRetry(s.now) {
 		return nil
 	}
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, object.GetUID(), v1alpha1.JoinAttemptAnnotation, s.now.UTC().Format(time.RFC3339))

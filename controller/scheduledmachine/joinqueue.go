@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/controller/queueing"
@@ -19,6 +20,8 @@ const (
 	joinTurnInterval = time.Minute
 	// joinLimit is how long a host that neither joins nor refuses counts as joining.
 	joinLimit = 5 * time.Minute
+	// retryBurst is the number of retries that may follow each other faster than one a second.
+	retryBurst = 30
 )
 
 // JoinQueue limits the number of hosts that the infrastructure provider sets up at the same time, so
@@ -32,6 +35,7 @@ type JoinQueue struct {
 	// waiting has the machines that begin has refused, by priority and then by arrival.
 	waiting []turn
 	queue   queueing.Queue
+	retries *rate.Limiter
 }
 
 // turn is the last attempt of a machine to join.
@@ -73,6 +77,17 @@ func (j *JoinQueue) begin(name types.NamespacedName, priority int, now time.Time
 	}
 	j.waiting, j.since[name] = slices.Delete(j.waiting, at, at+1), now
 	return true
+}
+
+// mayRetry reports whether a host that has refused may be tried again now. Each attempt takes a worker
+// of the provider, so hosts that have not been tried yet go first, and retries have a rate.
+func (j *JoinQueue) mayRetry(now time.Time) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.retries == nil {
+		j.retries = rate.NewLimiter(1, retryBurst)
+	}
+	return len(j.waiting) == 0 && j.retries.AllowN(now, 1)
 }
 
 // state reports whether a machine waits for its turn, and whether it is counted.

@@ -16,48 +16,38 @@ import (
 
 // cancelShutdown cancels a shutdown when the schedule opens again, or when a silent Node is back.
 func cancelShutdown(ctx context.Context, s *scope) (wait, error) {
-	if s.sm.Status.Shutdown == nil {
-		return wait{}, s.returnRestoredNode(ctx)
-	}
 	if _, joined := capi.NodeRef(s.machine); joined && (s.child == nil || s.identity.Mismatch != "") {
 		return wait{}, nil // retried when the child cluster is reachable and the Node's identity is clear
 	}
-	if s.node != nil {
-		if err := s.uncordon(ctx); err != nil && (apierrors.IsConflict(err) || !childcluster.Moved(err)) {
-			return wait{}, err
-		}
+	if err := s.returnToService(ctx); err != nil && (apierrors.IsConflict(err) || !childcluster.Moved(err)) {
+		return wait{}, err
 	}
 	s.sm.Status.Shutdown = nil
 	return wait{}, nil
 }
 
-// uncordon removes the shutdown's cordon and out-of-service taint from the Node.
-func (s *scope) uncordon(ctx context.Context) error {
-	ours := s.node.UID == s.sm.Status.Shutdown.CordonedNodeUID
-	switch {
-	case s.node.OutOfService:
-		return drain.ReturnToService(ctx, s.child, s.node, s.node.Unschedulable && !ours)
-	case ours:
-		return s.child.PatchNode(ctx, s.node.Name, s.node.UID, childcluster.NodePatch{Unschedulable: new(false)})
-	}
-	return nil
-}
-
-// returnRestoredNode returns a Node to service whose status.shutdown was lost in a restore.
-func (s *scope) returnRestoredNode(ctx context.Context) error {
-	if s.node == nil || !s.node.OutOfService {
+// returnToService removes the shutdown's cordon and taint. A cordon of an administrator is kept.
+// Without status.shutdown, as after a restore, the Node's own marks count.
+func (s *scope) returnToService(ctx context.Context) error {
+	record := s.sm.Status.Shutdown
+	if s.node == nil || record == nil && !s.node.Cordoned && !s.node.OutOfService {
 		return nil
 	}
-	if live, err := s.child.LiveNode(ctx, s.node.Name); live == nil || !live.OutOfService {
-		return err // the informer cache lags behind an ordinary return
+	live, err := s.child.LiveNode(ctx, s.node.Name) // the informer cache may lag behind the last change
+	if live == nil {
+		return err
 	}
-	return drain.ReturnToService(ctx, s.child, s.node, false)
+	own := live.Cordoned || record == nil && live.OutOfService || record != nil && record.CordonedNodeUID == live.UID
+	if !own && !live.OutOfService {
+		return nil
+	}
+	return drain.ReturnToService(ctx, s.child, live, live.Unschedulable && !own)
 }
 
 // awaitAgent reports an agent that is overdue in the message of the phase Active.
 func awaitAgent(_ context.Context, s *scope) (wait, error) {
 	c := s.condition(v1alpha1.ConditionAwaitingNode)
-	if c.reason != v1alpha1.ReasonAgentNotArmed || !slices.Contains(s.confirmed, v1alpha1.ConditionAwaitingNode) {
+	if c.reason != v1alpha1.ReasonAgentNotArmed || !s.isConfirmed(v1alpha1.ConditionAwaitingNode) {
 		return wait{}, nil
 	}
 	if overdue := s.since(v1alpha1.ConditionAwaitingNode).Add(metrics.ArmingDelay); !s.reached(overdue) {
@@ -66,20 +56,22 @@ func awaitAgent(_ context.Context, s *scope) (wait, error) {
 	return wait{message: c.message + ". " + s.condition(v1alpha1.ConditionAgentReady).message}, nil
 }
 
+// lentTo returns the value of LentToAnnotation.
+func (s *scope) lentTo() string { return s.sm.Namespace + "/" + s.sm.Spec.ClusterName }
+
 // markNode sets LentToAnnotation, by which the Node is recognized if its ScheduledMachine is missing
 // from a restored backup, and removes UnclaimedAnnotation with its cordon. An error blocks nothing
 // else.
 func (r *Reconciler) markNode(ctx context.Context, s *scope) (wait, error) {
-	cluster := s.sm.Namespace + "/" + s.sm.Spec.ClusterName
 	if s.node == nil {
 		return wait{}, nil
 	}
 	stays := slices.Contains([]state{lent, unready, silent}, s.state())
-	unmarked := !s.paused() && stays && s.node.LentTo != cluster
+	unmarked := !s.paused() && stays && s.node.LentTo != s.lentTo()
 	if !unmarked && s.node.Unclaimed == "" {
 		return wait{}, nil
 	}
-	patch := childcluster.NodePatch{Annotations: map[string]any{v1alpha1.LentToAnnotation: cluster, v1alpha1.UnclaimedAnnotation: nil}}
+	patch := childcluster.NodePatch{Annotations: map[string]any{v1alpha1.LentToAnnotation: s.lentTo(), v1alpha1.UnclaimedAnnotation: nil}}
 	if s.node.Unclaimed == childcluster.UnclaimedCordoned {
 		if !stays {
 			return wait{}, nil

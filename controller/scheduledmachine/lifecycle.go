@@ -30,16 +30,16 @@ func (r *Reconciler) lifecycle() map[state]row {
 			r.awaitCluster, awaitResume("no machine is created"), awaitBackoff, r.awaitTurn, r.createMachine,
 		}},
 		joining: {v1alpha1.PhasePending, "", []step{
-			awaitResume("its join is not retried"), cancelShutdown, r.followJoin, r.checkHealth,
+			awaitResume("its join is not retried"), cancelShutdown, r.followJoin, r.detectOutage, r.checkHealth,
 		}},
 		lent: {v1alpha1.PhaseActive, "", []step{
-			awaitResume("its Node is not changed"), cancelShutdown, r.applyTaints, r.checkHealth, awaitAgent,
+			awaitResume("its Node is not changed"), cancelShutdown, r.applyTaints, r.yieldAddress, r.detectOutage, r.checkHealth, awaitAgent,
 		}},
 		unready: {v1alpha1.PhasePending, "", []step{
-			awaitResume("the machine is not replaced"), cancelShutdown, watchSilence, r.checkHealth,
+			awaitResume("the machine is not replaced"), cancelShutdown, watchSilence, r.detectOutage, r.checkHealth,
 		}},
 		silent: {v1alpha1.PhasePending, "", []step{
-			awaitResume("its pods are not released"), r.checkSilentHost, r.checkHealth,
+			awaitResume("its pods are not released"), r.detectOutage, r.checkSilentHost, r.checkHealth,
 		}},
 		leaving: {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{
 			awaitResume("the machine is not removed"), recordShutdown, r.releasePods, r.awaitGrace, r.drain, awaitVolumes,
@@ -60,11 +60,11 @@ func (r *Reconciler) observation() []step {
 		r.updateHold, // its message has the next opening of the schedule
 		r.readCluster,
 		r.readMachine,
-		r.migrate,          // needs the Machine
-		r.checkTemplates,   // needs the schedule and the Machine
-		r.readNode,         // needs the Machine
-		planTaints,         // needs the Node
-		advanceReplacement, // needs all of the above
+		r.migrate,            // needs the Machine
+		r.checkTemplates,     // needs the schedule and the Machine
+		r.readNode,           // needs the Machine
+		planTaints,           // needs the Node
+		r.advanceReplacement, // needs all of the above
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -25,6 +25,14 @@ const (
 
 // beginReplacement stores the decision to replace the Machine. The next reconcile removes it.
 func (r *Reconciler) beginReplacement(ctx context.Context, s *scope, reason, cause, remedy string) (wait, error) {
+	peers, err := r.peers(ctx, s)
+	if err != nil {
+		return wait{}, err
+	}
+	last := cmp.Or(s.sm.Status.Replacement, &v1alpha1.ReplacementStatus{FailedAt: s.machine.GetCreationTimestamp()})
+	s.sm.Status.Replacement = &v1alpha1.ReplacementStatus{
+		Attempts: last.Attempts + 1, Reason: reason, FailedAt: metav1.NewTime(s.now).Rfc3339Copy(), Alone: anyBeganToWork(peers, last.FailedAt.Time),
+	}
 	meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionAwaitingNode)
 	s.beginShutdown()
 	again := "at once"
@@ -42,15 +50,43 @@ func (r *Reconciler) beginReplacement(ctx context.Context, s *scope, reason, cau
 	return wait{reason: v1alpha1.ReasonDraining, message: message}, nil
 }
 
-// nextJoin returns the earliest time for the next Machine. The interval between two joins grows by
-// the time since the first failure, so it doubles without a stored counter.
+// record returns status.replacement. An earlier controller or CustomResourceDefinition stores none.
+func (s *scope) record() *v1alpha1.ReplacementStatus {
+	return cmp.Or(s.sm.Status.Replacement, &v1alpha1.ReplacementStatus{Attempts: 1})
+}
+
+// nextJoin returns the end of the pause: 15, 20, 40, 80 … minutes after the last join.
 func (s *scope) nextJoin() time.Time {
-	last := s.sm.Status.LastScheduledTime
-	if last == nil {
-		return s.now
+	pause := 5 * time.Minute << min(max(s.record().Attempts, 0), 16)
+	return cmp.Or(s.sm.Status.LastScheduledTime, &metav1.Time{}).Add(min(max(pause, minJoinBackoff), maxJoinBackoff))
+}
+
+// pauseEndsEarly reports whether another machine shows that the cause is gone. While most machines
+// are broken none could, so they take turns to try, one every minJoinBackoff.
+func (s *scope) pauseEndsEarly(peers []peer) bool {
+	own := peerOf(s.sm)
+	if !s.reached(own.triedAt.Add(minJoinBackoff)) {
+		return false
 	}
-	brokenFor := max(last.Sub(s.since(v1alpha1.ConditionReplacement)), 0)
-	return last.Add(min(minJoinBackoff+brokenFor, maxJoinBackoff))
+	if !s.record().Alone && anyBeganToWork(peers, own.failedAt) {
+		return true
+	}
+	broken, working := 1, 0
+	for _, p := range peers {
+		if p.works {
+			working++
+		} else if !p.failedAt.IsZero() {
+			broken++
+		}
+		if !s.reached(p.triedAt.Add(minJoinBackoff)) || p.backsOff && cmp.Or(p.triedAt.Compare(own.triedAt), cmp.Compare(p.name, own.name)) < 0 {
+			return false
+		}
+	}
+	return isShared(broken, working)
+}
+
+func anyBeganToWork(peers []peer, after time.Time) bool {
+	return slices.ContainsFunc(peers, func(p peer) bool { return p.works && p.since.After(after) })
 }
 
 // replacing reports whether the Machine is being removed because it is broken.
@@ -65,7 +101,7 @@ func (s *scope) replacing() bool {
 func (s *scope) corrected(replacement *metav1.Condition) bool {
 	check, _ := s.sm.AgentCheck()
 	return replacement.ObservedGeneration != s.sm.Generation ||
-		check == v1alpha1.AgentCheckOff && strings.HasPrefix(replacement.Message, causePrefix+armedAgent)
+		check == v1alpha1.AgentCheckOff && s.record().Reason == v1alpha1.ReasonAgentNotArmed
 }
 
 // awaitBackoff delays the Machine that follows a broken one. advanceReplacement ends the wait.
@@ -78,23 +114,25 @@ func awaitBackoff(_ context.Context, s *scope) (wait, error) {
 
 // advanceReplacement sets the reason of the condition Replacement, or removes the condition. Its
 // observedGeneration remains that of the spec with which the machine broke.
-func advanceReplacement(_ context.Context, s *scope) (wait, error) {
+func (r *Reconciler) advanceReplacement(ctx context.Context, s *scope) (wait, error) {
 	s.recordCreation()
 	c := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionReplacement)
 	switch {
-	case c == nil || s.replacing():
-	case s.machine == nil && s.corrected(c),
+	case s.replacing():
+	case c == nil, s.machine == nil && s.corrected(c),
 		s.sm.Status.Reclaim.Holds(), // Node and agent have worked
-		s.works() && (!s.facts().due() || s.reached(s.machine.GetCreationTimestamp().Add(recoveryDelay))):
+		s.works() && (!s.facts().due() || s.machineAge() >= recoveryDelay):
 		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionReplacement)
-	case s.machine == nil && c.Reason != v1alpha1.ReasonRetrying && !s.reached(s.nextJoin()):
-		c.Reason = v1alpha1.ReasonBackingOff
-		return wait{until: s.nextJoin()}, nil
-	case s.works():
+		s.sm.Status.Replacement = nil
+	case s.machine != nil:
 		c.Reason = v1alpha1.ReasonRetrying
 		return wait{until: s.machine.GetCreationTimestamp().Add(recoveryDelay)}, nil
-	default:
-		c.Reason = v1alpha1.ReasonRetrying
+	case c.Reason != v1alpha1.ReasonRetrying:
+		peers, err := r.peers(ctx, s)
+		if c.Reason = v1alpha1.ReasonBackingOff; s.reached(s.nextJoin()) || s.pauseEndsEarly(peers) {
+			c.Reason = v1alpha1.ReasonRetrying
+		}
+		return wait{until: s.next(s.nextJoin(), s.after(healthCheckInterval))}, err
 	}
 	return wait{}, nil
 }

@@ -31,7 +31,7 @@ func (r *Reconciler) checkSilentHost(ctx context.Context, s *scope) (wait, error
 	case err != nil || s.host.Answers:
 	case s.host.Waiting == "": // the host is given up
 		return r.deleteMachine(ctx, s)
-	case s.host.Silent:
+	case s.host.Silent && !s.inOutage():
 		s.beginShutdown() // it records the cordon
 		err = r.takeOutOfService(ctx, s)
 	}

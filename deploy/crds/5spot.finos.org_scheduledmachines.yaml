@@ -1125,6 +1125,33 @@ spec:
                 - observedAt
                 - requestedAt
                 type: object
+              replacement:
+                description: replacement is the record of broken Machines, while the
+                  condition Replacement is present.
+                properties:
+                  alone:
+                    description: |-
+                      alone is true if another machine of the cluster began to work before that, and after the previous
+                      failure. Otherwise the next such machine ends the pause.
+                    type: boolean
+                  attempts:
+                    description: attempts is their number. The pause between two joins
+                      grows with it.
+                    format: int32
+                    type: integer
+                  failedAt:
+                    description: failedAt is when its removal began.
+                    format: date-time
+                    type: string
+                  reason:
+                    description: 'reason is why the last one was removed: NodeNotReady,
+                      AgentNotArmed or AddressInUse.'
+                    type: string
+                required:
+                - attempts
+                - failedAt
+                - reason
+                type: object
               shutdown:
                 description: shutdown is the record of the graceful removal in progress.
                 properties:
@@ -2363,6 +2390,33 @@ spec:
                 - id
                 - observedAt
                 - requestedAt
+                type: object
+              replacement:
+                description: replacement is the record of broken Machines, while the
+                  condition Replacement is present.
+                properties:
+                  alone:
+                    description: |-
+                      alone is true if another machine of the cluster began to work before that, and after the previous
+                      failure. Otherwise the next such machine ends the pause.
+                    type: boolean
+                  attempts:
+                    description: attempts is their number. The pause between two joins
+                      grows with it.
+                    format: int32
+                    type: integer
+                  failedAt:
+                    description: failedAt is when its removal began.
+                    format: date-time
+                    type: string
+                  reason:
+                    description: 'reason is why the last one was removed: NodeNotReady,
+                      AgentNotArmed or AddressInUse.'
+                    type: string
+                required:
+                - attempts
+                - failedAt
+                - reason
                 type: object
               shutdown:
                 description: shutdown is the record of the graceful removal in progress.

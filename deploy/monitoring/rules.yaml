@@ -64,6 +64,14 @@ spec:
             summary: "{{ $value }} machines cannot read their shared schedule"
             description: "They leave when its last answer ends, and do not join again. Condition SpotScheduleResolved of their ScheduledMachines has the cause."
             runbook_url: docs/on-call.md#fivespotscheduleunresolved
+        - alert: FiveSpotSharedOutage
+          expr: max by (cluster, namespace) (fivespot_shared_outage_machines) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $value }} machines do not work for a cause that they share"
+            description: "They are not replaced. Condition SharedOutage of their ScheduledMachines has what to check."
+            runbook_url: docs/on-call.md#fivespotsharedoutage
         - alert: FiveSpotSlowRemoval
           expr: >-
             histogram_quantile(0.99, sum by (cluster, namespace, le) (max by (cluster, namespace, pod, instance, le)

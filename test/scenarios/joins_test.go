@@ -111,3 +111,38 @@ func TestRush_KeepsTheProviderBusy(t *testing.T) {
 		t.Logf("%d machines joined in %s; one alone in %s; budget %s", machines, took, alone, budget)
 	})
 }
+
+// DHCP gives the address of a lent host to another one, and both specs are corrected.
+func TestAddress_ReusedByDHCPStrandsNoMachine(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		d.Move("new")
+		d.Edit(sim.Address("new"))
+		second := d.w.Host("ws-2")
+		second.Move("ws-1")
+		d.w.Add("ws-2", sim.Address("ws-1"))
+		d.w.Await("both run pods", 20*time.Minute, func() bool { return d.Joins() == 2 && fleet{d.Host, second}.takePods() })
+		require.Equal(t, 1, second.Joins())
+		require.Contains(t, second.Events()[v1alpha1.ConditionAddressInUse][0], "Machine ws-1 has joined at the address ws-1:22")
+	})
+}
+
+// A released controller has created the second Machine although the first Node had its providerID.
+func TestAddress_MachineMappedToAnotherNodeIsReplacedWhenThatIsGone(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		second := d.other("ws-2").add("")
+		second.AwaitLent(2 * time.Minute)
+		second.setNodeRef(d.Name)
+		d.w.Always("the first Node is kept", time.Hour, func() bool { return d.Joins() == 1 && second.Joins() == 1 && d.Schedulable() })
+		d.Start(sim.Program)
+		d.w.Await("it has a new Machine", 25*time.Minute, func() bool { return second.Joins() == 2 })
+		second.AwaitLent(2 * time.Minute)
+		require.Empty(t, second.Condition(v1alpha1.ConditionNodeIdentityMismatch))
+	})
+}
+
+// The month has the same with 400 hosts.
+func TestRush_HostsThatRefuseDoNotStarveTheOthers(t *testing.T) {
+	alone, among := sim.JoinAmongRefusals(t, 16, 0), sim.JoinAmongRefusals(t, 16, 24)
+	t.Logf("alone %s, among hosts that refuse %s", alone, among)
+	require.Less(t, among, alone*3/2)
+}

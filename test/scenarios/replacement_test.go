@@ -114,3 +114,14 @@ func TestRestore_RecordsTheCreationOfTheMachine(t *testing.T) {
 		d.await("the status has the time", func() bool { return d.SM().Status.LastScheduledTime != nil })
 	})
 }
+
+func TestRestore_UncordonsWithoutTheRecordOfTheShutdown(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		restore := d.w.BackUpManagement()
+		d.spec(specClosed)
+		d.await("the Node is cordoned", func() bool { return d.Node().Spec.Unschedulable })
+		restore()
+		d.await("the Node takes pods", d.Schedulable)
+		require.NotContains(t, d.Node().Annotations, v1alpha1.CordonedAnnotation)
+	})
+}

@@ -126,7 +126,7 @@ func (a *agent) install() {
 	if a.installed {
 		shortest, longest = 3*time.Second, 6*time.Second
 	}
-	h.w.loop.After(h.w.between(shortest, longest, h.Name, "agent"), func() {
+	h.w.loop.After(h.w.between(shortest, longest, h.Name, "agent")+a.pull(), func() {
 		a.updating = false
 		if a.wanted() && h.k0s.connected() && !h.has(NoAgentImage) {
 			h.update(a.arm)

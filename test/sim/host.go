@@ -29,6 +29,7 @@ type Defect string
 // What can be wrong with a host.
 const (
 	NoNetwork      Defect = "the network is down"
+	NoAPI          Defect = "the host reaches no API server, and answers over SSH"
 	NoLogin        Defect = "the SSH port answers, but the login fails"
 	NoAgentImage   Defect = "the agent's image cannot be pulled"
 	AgentDead      Defect = "the agent does not run"
@@ -52,6 +53,8 @@ type Host struct {
 	Renews bool
 	// SetUpTime is how long the commands of a join take. The default is five seconds.
 	SetUpTime time.Duration
+	// PullTime is how long the installer's image takes after each join.
+	PullTime time.Duration
 
 	w       *World
 	address string

@@ -34,7 +34,9 @@ type k0s struct {
 }
 
 // online reports whether the host has the network and the credential for the child cluster.
-func (h *Host) online() bool { return h.On() && !h.has(NoNetwork) && h.k0s != nil && h.k0s.credential }
+func (h *Host) online() bool {
+	return h.On() && !h.has(NoNetwork) && !h.has(NoAPI) && h.k0s != nil && h.k0s.credential
+}
 
 func (h *Host) kubeletOnline() bool { return h.online() && h.k0s.running }
 

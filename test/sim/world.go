@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -134,12 +133,6 @@ func newWorld(t *testing.T, o Options) *World {
 	return w
 }
 
-// Installer returns the DaemonSet that the child cluster of a new World has.
-func Installer() *appsv1.DaemonSet {
-	const name = "5spot-reclaim-agent"
-	return &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: name, Labels: map[string]string{"app.kubernetes.io/name": name}}}
-}
-
 func (w *World) managementChanged(change apiserver.Change) {
 	if event, ok := change.New.(*eventsv1.Event); ok && change.Old == nil {
 		w.eventStored(event)
@@ -174,7 +167,9 @@ func (w *World) childChanged(change apiserver.Change) {
 	name := change.Object().GetName()
 	if pod, ok := change.Object().(*corev1.Pod); ok {
 		w.record(pod.Spec.NodeName, change)
-		w.scheduler.podChanged(change)
+		if pod.Namespace != reclaim.Namespace { // the installer is no workload
+			w.scheduler.podChanged(change)
+		}
 		return
 	}
 	for _, r := range w.replicas {

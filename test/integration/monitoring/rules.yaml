@@ -128,3 +128,20 @@ tests:
           - {labels: '{alertname="FiveSpotAgentNotArmed"}', value: 1}
           - {labels: '{alertname="FiveSpotHostNotClean"}', value: 1}
           - {labels: '{alertname="FiveSpotMachineReplaced"}', value: 1}
+
+  - name: a shared outage is one alert, unless it is short
+    interval: 1m
+    input_series:
+      - {series: 'fivespot_shared_outage_machines{namespace="a",pod="a1"}', values: 40x10}
+      - {series: 'fivespot_shared_outage_machines{namespace="a",pod="a2"}', values: 40x10}
+      - {series: 'fivespot_shared_outage_machines{namespace="b"}', values: 0x2 9x3 0x4}
+    alert_rule_test:
+      - {alertname: FiveSpotSharedOutage, eval_time: 4m, exp_alerts: []}
+      - alertname: FiveSpotSharedOutage
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {namespace: a, severity: warning}
+            exp_annotations:
+              summary: 40 machines do not work for a cause that they share
+              description: They are not replaced. Condition SharedOutage of their ScheduledMachines has what to check.
+              runbook_url: docs/on-call.md#fivespotsharedoutage
