@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -65,7 +66,7 @@ func incidents() []incident {
 		{name: "the child cluster gets a new CA", each: do((*sim.Host).RevokeCredential)},
 		{name: "the management cluster is restored to before the join", early: true, strike: restoreManagement},
 		{name: "the backup lacks the ScheduledMachine", early: true, strike: restoreWithout, repair: create},
-	}, outages()...)
+	}, slices.Concat(outages(), sharedCauses())...)
 }
 
 // outages are the incidents in which a request cannot be handled.

@@ -91,7 +91,7 @@ worst host, and the run fails if one stays out.
 			fmt.Fprintf(&b, "| %s | %.1f s | %.0f min | %d |\n", i.name, o.beside.Seconds(), o.back.Minutes(), o.joins)
 		})
 	}
-	return b.String() + rush(t, 500)
+	return b.String() + rush(t, 500) + refusals(t, 160, 240)
 }
 
 // rush lets machines be due at the same moment.
