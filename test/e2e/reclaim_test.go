@@ -37,11 +37,20 @@ func TestHostScripts_OverSSH(t *testing.T) {
 			s.onHost("systemctl", "stop", "5spot-guard") // it would remove k0s, which the next step needs
 			s.reclaimed()
 			require.Equal(s, "loaded", s.unit("k0sworker", "LoadState"))
+			require.NotContains(s, s.onHost("cat", "/proc/mounts"), "k0s", "the cluster has its own mounts")
 		}},
 		{"the next join removes the k0s that was left behind", func(s *environment) {
 			s.cleanUpWith()
 			s.lendAgain()
 			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "still installed for an earlier Machine")
+		}},
+		{"pods end with k0s and start again with it", func(s *environment) {
+			s.apply(boundPods("stubborn", 1))
+			s.await("the pod runs", func() bool { return s.runs("stubborn") })
+			s.onHost("systemctl", "stop", "k0sworker")
+			s.await("the pod has ended", func() bool { return !s.runs("stubborn") && !s.runs("containerd-shim") })
+			s.onHost("systemctl", "start", "k0sworker")
+			s.await("the pod runs again", func() bool { return s.runs("stubborn") })
 		}},
 	})
 }
