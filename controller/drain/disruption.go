@@ -28,6 +28,7 @@ const (
 	KillSwitch    Disruption = "MachineKillSwitch"
 	ScheduleEnded Disruption = "MachineScheduleEnded"
 	HostSilent    Disruption = "MachineSilent"
+	AgentNotArmed Disruption = "MachineAgentNotArmed"
 	NotLent       Disruption = "MachineNotLent"
 )
 

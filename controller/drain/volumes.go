@@ -23,6 +23,15 @@ func DeletePodsWithVolumes(ctx context.Context, connection *childcluster.Connect
 	return DeletePods(ctx, connection, with, ShortGrace, ScheduleEnded)
 }
 
+// DeleteAllPods ends the pods of a Node that stays, except those of DaemonSets and mirror pods.
+func DeleteAllPods(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, why Disruption) error {
+	with, without, err := podsByVolumes(ctx, connection, node)
+	if err != nil {
+		return err
+	}
+	return DeletePods(ctx, connection, append(with, without...), ShortGrace, why)
+}
+
 // podsByVolumes lists the unfinished pods of a Node, with and without volumes outside the host.
 func podsByVolumes(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node) (with, without []metav1.PartialObjectMetadata, err error) {
 	var list corev1.PodList

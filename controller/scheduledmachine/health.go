@@ -8,12 +8,14 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -72,8 +74,14 @@ func (r *Reconciler) replaceWhenDue(ctx context.Context, s *scope, reason string
 	switch until := s.next(since.Add(limit), r.started.Load().Add(s.startDelay())); {
 	case unarmed && s.predatesAgentCheck():
 		return stays(". It stays, because it joined before the upgrade", time.Time{})
+	case s.inOutage() && s.condition(v1alpha1.ConditionSharedOutage).reason == v1alpha1.ReasonAgentRollout && s.hasReadyNode() && until.IsZero():
+		// The guard needs the broken release to see the owner's programs.
+		if err := drain.DeleteAllPods(ctx, s.child, s.node, drain.AgentNotArmed); err != nil {
+			ctrl.LoggerFrom(ctx).Error(err, "Deleting the pods of a Node without an agent failed")
+		}
+		return stays(", and its pods were deleted. It stays, because of the condition "+v1alpha1.ConditionSharedOutage, time.Time{})
 	case s.inOutage():
-		return stays(". It stays, because of the condition "+v1alpha1.ConditionSharedOutage, time.Time{})
+		return stays(". It stays, because of the condition "+v1alpha1.ConditionSharedOutage, until)
 	case !until.IsZero():
 		return stays(", and is replaced at "+clock(since.Add(limit))+" if that lasts", until)
 	case s.node != nil && !s.node.Silent && !s.reached(since.Add(setUpTimeout)) && agentconfig.Installs(ctx, s.child, s.node.Name, s.now):

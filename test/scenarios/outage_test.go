@@ -132,6 +132,7 @@ func TestOutage_BrokenAgentReleaseStopsAtMaxUnavailable(t *testing.T) {
 		undo := w.RollOutBrokenAgent(hosts, 2)
 		w.Always("the others take pods", 2*time.Hour, hosts[2:].takePods)
 		require.Equal(t, v1alpha1.ReasonAgentRollout, hosts[0].Condition(v1alpha1.ConditionSharedOutage).Reason)
+		require.Zero(t, hosts[0].Containers(), "nothing on that host can see the owner's programs")
 		undo()
 		hosts.awaitLent(w)
 	})
