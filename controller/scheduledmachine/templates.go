@@ -21,10 +21,13 @@ import (
 // Machine that exists has to keep following that, and the creation reports its own errors.
 func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) (wait, error) {
 	last := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTemplatesValid)
-	if s.deleted() || last != nil && last.ObservedGeneration == s.sm.Generation && mayJoin(last.Reason) {
+	current := last != nil && last.ObservedGeneration == s.sm.Generation
+	// `kubectl replace` of an unchanged manifest drops the annotation, and keeps the generation.
+	dropped := current && last.Reason == v1alpha1.ReasonUnknownFields && s.sm.Annotations[v1alpha1.ToleratedTemplatesAnnotation] == ""
+	if s.deleted() || current && mayJoin(last.Reason) && !dropped {
 		return wait{}, nil
 	}
-	result, tolerated := r.tryTemplates(ctx, s.sm, last == nil && s.predatesTemplateCheck())
+	result, tolerated := r.tryTemplates(ctx, s.sm, dropped || last == nil && s.predatesTemplateCheck())
 	if result.reason == "" {
 		return wait{}, nil // the next reconcile tries again
 	}
