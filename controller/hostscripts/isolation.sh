@@ -14,6 +14,8 @@ namespace_obstacle() {
     echo "the host does not run systemd 239 or later"
   elif [ ! -d "$root/opt/cni" ] && [ ! -w "$root/opt" ]; then
     echo "/opt/cni cannot be created"
+  elif grep -qsE '^[^ ]+ /var(/lib)? [^ ]+ [^ ]*noexec' "$root/proc/mounts"; then
+    echo "the copy of /opt/cni cannot run, because /var is mounted with noexec"
   fi
 }
 

@@ -47,6 +47,7 @@ func TestIsolation_IsReportedOrRefusedIfHostLacksIt(t *testing.T) {
 		says            string
 	}{
 		"old systemd":        {Join{}, "systemctl", "echo systemd 237", 0, "no mount namespace of its own"},
+		"noexec":             {Join{}, "systemctl", "echo '/dev/sda2 /var ext4 rw,noexec 0 0' >proc/mounts; echo systemd 257", 0, "noexec"},
 		"runtime":            {Join{ExternalRuntime: true}, "true", "", 0, "--cri-socket"},
 		"Files, old systemd": {Join{Isolation: "Files"}, "systemctl", "echo systemd 237", StatusUnchecked, "systemd 239"},
 		"Files, runtime":     {Join{Isolation: "Files", ExternalRuntime: true}, "true", "", StatusUnchecked, "--cri-socket"},

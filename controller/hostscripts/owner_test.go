@@ -87,6 +87,7 @@ func TestJoin_RefusesWhatWouldHarmOwner(t *testing.T) {
 		"battery":              {map[string]string{supply + "BAT0/status": "Discharging\n", supply + "AC/online": "0\n"}, "it runs on battery"},
 		"battery with charger": {map[string]string{supply + "BAT0/status": "Discharging\n", supply + "AC/online": "1\n"}, ""},
 		"mouse":                {map[string]string{supply + "hid/status": "Discharging\n", supply + "hid/scope": "Device\n"}, ""},
+		"USB-C port":           {map[string]string{supply + "ucsi/status": "Discharging\n", supply + "ucsi/scope": "System\n", supply + "ucsi/type": "USB\n"}, ""},
 		"memory":               {map[string]string{"proc/meminfo": "MemTotal: 8388608 kB\nMemAvailable: 600000 kB\n"}, "leave pods less than 256Mi"},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))

@@ -86,13 +86,14 @@ is_uploaded() {
   values file | while IFS= read -r path; do resolved "$root$path"; done | grep -qxF "$1"
 }
 
-# on_battery reports whether the host discharges a battery of its own, and not that of a mouse.
+# on_battery reports whether the host discharges a battery of its own, and not that of a mouse. A
+# USB-C port that powers a device also has the status Discharging.
 on_battery() {
   if grep -qsx 1 "$root"/sys/class/power_supply/A*/online; then
     return 1
   fi
   for supply in "$root"/sys/class/power_supply/*; do
-    if grep -qsx Discharging "$supply/status" && ! grep -qsx Device "$supply/scope"; then
+    if grep -qsx Discharging "$supply/status" && ! grep -qsxE 'Device|USB' "$supply/scope" "$supply/type"; then
       return 0
     fi
   done
