@@ -19,7 +19,7 @@ func (v Vantage) machinery(comm string, lines []string) bool {
 
 func machineryService(unit string) bool {
 	switch unit {
-	case "k0sworker", "k0scontroller", "kubelet", "containerd", "crio", "5spot-guard":
+	case "k0sworker", "k0scontroller", "kubelet", "containerd", "crio", "5spot-guard", "5spot-protect":
 		return true
 	}
 	return false
