@@ -146,6 +146,15 @@ answers() {
   [ "${#reason}" -eq 256 ]
 }
 
+@test "the state of an agent is kept until it has expired" {
+  # shellcheck source=../tools/reclaim-on-match.sh
+  source "$TOOL"
+  agent_is_armed '{"state":"armed"}'
+  agent_is_armed '{"state":"armed","renewedAt":"2999-01-01T00:00:00Z"}'
+  run ! agent_is_armed '{"state":"armed","renewedAt":"2020-01-01T00:00:00Z"}'
+  run ! agent_is_armed '{"state":"standby"}'
+}
+
 @test "an entry is passed to kubectl as one argument" {
   own '$(touch x); -'
   config "match_commands = ['$OWN-']"

@@ -366,7 +366,7 @@ readonly GROUP='(/[^/]+\.slice|/[^/.:]+)'
 readonly CONTAINER='/[^/.:]*[0-9a-f]{32}/'
 readonly OWNERS_PATH='^/(user\.slice|machine\.slice|machine|docker|lxc|libpod_parent)/'
 readonly POD_PATH="^(/kata_overhead|/k8s\.io|$GROUP*(/kubepods|/([^/]*-)?kubepods\.slice|(/[^/]+\.service)?/([^/:]*-)?kubepods[^/:]*:[^/:]*:[^/:]*))(/|$)"
-readonly SERVICES='(k0sworker|k0scontroller|kubelet|containerd|crio|5spot-guard)'
+readonly SERVICES='(k0sworker|k0scontroller|kubelet|containerd|crio|5spot-guard|5spot-protect)'
 readonly MACHINERY_PATH="^$GROUP+/$SERVICES\.service(/|$)|^$GROUP*/$SERVICES$"
 
 # read_comm sets comm, without the newline that the kernel appends.
@@ -637,12 +637,22 @@ show_request() {
 
 # ------------------------------------------------------------------------------------------------------------------------- the state
 
+# agent_is_armed STATE reports whether the state is that of an armed agent, and has not expired. The
+# agent has the clock of this host, and renews it at least every 300 s.
+agent_is_armed() {
+  local now expired
+  [[ $1 == *'"state":"armed"'* && $1 != *'"version":"reclaim-on-match.sh"'* ]] || return 1
+  printf -v now '%(%s)T' -1
+  printf -v expired '%(%Y-%m-%dT%H:%M:%S)T' $((now - 320))
+  [[ ! $1 =~ \"renewedAt\":\"([^\"]*) || ${BASH_REMATCH[1]} > $expired ]]
+}
+
 # report_state writes this tool's state on the Node, unless the agent is armed there.
 report_state() {
   local at state=armed
   ((${#COMMANDS[@]} + ${#SUBSTRINGS[@]})) || state=inert
   kube get node "$node_name" -o "jsonpath={.metadata.annotations.${PREFIX//./\\.}-agent-state}" || return
-  [[ $(<"$scratch/out") != *'"state":"armed"'* || $(<"$scratch/out") == *'"version":"reclaim-on-match.sh"'* ]] || return 0
+  ! agent_is_armed "$(<"$scratch/out")" || return 0
   now at
   kube annotate node "$node_name" --overwrite \
     "$PREFIX-agent-state={\"state\":\"$state\",\"mode\":\"poll\",\"version\":\"reclaim-on-match.sh\",\"renewedAt\":\"$at\",\"ownList\":true}"
