@@ -117,7 +117,13 @@ func (s *environment) startClusters() {
 // lend creates the ScheduledMachine of the host.
 func (s *environment) lend(killIfCommands ...string) {
 	s.Helper()
-	sm := testenv.ScheduledMachine(node, address, killIfCommands...)
+	s.lendWith(func(spec *v1alpha1.ScheduledMachineSpec) { spec.KillIfCommands = killIfCommands })
+}
+
+func (s *environment) lendWith(change func(*v1alpha1.ScheduledMachineSpec)) {
+	s.Helper()
+	sm := testenv.ScheduledMachine(node, address)
+	change(&sm.Spec)
 	sm.Spec.AfterReclaim, sm.Spec.GracefulShutdownTimeout = v1alpha1.DisableSchedule, "0s"
 	sm.Spec.InfrastructureSpec.Spec.Raw = fmt.Appendf(nil, `{"address":%q,"port":%d,"sshKeyRef":{"name":%q}}`, address, s.ssh.Port, sshKey)
 	require.NoError(s, s.env.Admin.Create(s.Context(), sm))

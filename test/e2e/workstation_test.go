@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 	"5spot.finos.org/node-reclaim/test/framework/vm"
@@ -26,8 +27,11 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 	all, persistent := s.state("all"), s.state("")
 	s.runSteps([]step{
 		{"it joins with the lowest priority and keeps no token", (*environment).joinsAsAGuest},
+		{"pods reach the LAN but no file or network of the owner", (*environment).isIsolated},
+		{"the owner's networks and settings work as before", (*environment).keepsTheOwnersNetworks},
 		{"a pod that allocates all memory is ended", (*environment).keepsTheOwnersMemory},
-		{"a reclaim leaves it as it was", func(s *environment) {
+		{"a reclaim leaves it and a mounted volume as they were", func(s *environment) {
+			s.onHost("sh", "-c", "mkdir /var/lib/k0s/kubelet/volume && mount --no-mtab --bind /srv/volume /var/lib/k0s/kubelet/volume")
 			s.onHost("systemctl", "start", "owner")
 			s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
 			s.awaitCleanHost()
@@ -85,7 +89,9 @@ func (s *environment) requireState(before sets.Set[string], scope string) {
 }
 
 func (s *environment) joinsAsAGuest() {
-	s.lend("java")
+	s.lendWith(func(spec *v1alpha1.ScheduledMachineSpec) {
+		spec.KillIfCommands, spec.HostIsolation = []string{"java"}, v1alpha1.HostIsolationFull
+	})
 	s.await("the agent is armed", s.armed)
 	s.requireIdle()
 	require.Equal(s, "Y", s.onHost("cat", "/sys/module/apparmor/parameters/enabled"))
@@ -121,8 +127,8 @@ func (s *environment) staysAfterAReboot(workstation *vm.VM) {
 	s.requireIdle()
 }
 
-// applyShellPod runs a script in a pod, with the programs of the host. Its priority class makes the
-// kernel end the owner's programs first when the host runs out of memory.
+// applyShellPod runs a script in a pod, with the programs of the host and its root in /host.
+// Its priority class makes the kernel end the owner's programs first when the host runs out of memory.
 func (s *environment) applyShellPod(name, script string) {
 	s.apply(fmt.Sprintf(`
 apiVersion: v1
@@ -132,10 +138,11 @@ spec:
   hostNetwork: true
   restartPolicy: Never
   priorityClassName: system-node-critical
-  volumes: [{name: usr, hostPath: {path: /usr}}, {name: lib64, hostPath: {path: /usr/lib64}}, {name: lib, hostPath: {path: /usr/lib}}]
+  volumes: [{name: usr, hostPath: {path: /usr}}, {name: lib64, hostPath: {path: /usr/lib64}}, {name: lib, hostPath: {path: /usr/lib}},
+    {name: host, hostPath: {path: /}}]
   containers:
     - {name: app, image: %q, imagePullPolicy: Never, command: [/usr/bin/sh, -c, %q],
-       volumeMounts: [{name: usr, mountPath: /usr}, {name: lib64, mountPath: /lib64}, {name: lib, mountPath: /lib}]}
+       volumeMounts: [{name: usr, mountPath: /usr}, {name: lib64, mountPath: /lib64}, {name: lib, mountPath: /lib}, {name: host, mountPath: /host}]}
 `, name, idlerImage, script))
 }
 

@@ -7,6 +7,38 @@ iptables --append INPUT --protocol tcp --dport 4711 --jump DROP
 mkdir -p /var/lib/containers/empty
 podman run --detach --name=database --volume=/usr:/usr:ro --volume=/usr/lib:/lib:ro --volume=/usr/lib64:/lib64:ro \
   --rootfs /var/lib/containers/empty /usr/bin/sleep infinity
+mkdir -p /home/ada /srv/volume /opt/cni/bin
+for file in /home/ada/thesis /tmp/ssh-agent /srv/volume/data /opt/cni/bin/bridge; do echo "of the owner" >$file; done
+
+# serve PORT OPTION... answers every connection with "ok".
+serve() {
+  port=$1
+  shift
+  systemd-run "$@" systemd-socket-activate --listen="0.0.0.0:$port" --inetd --accept echo ok
+}
+# neighbour NAME ADDRESS connects a server to the interface NAME.
+neighbour() {
+  ip netns add "$1"
+  ip link add "$1" up type veth peer name eth0 netns "$1"
+  ip -n "$1" address add "$2/24" dev eth0
+  ip -n "$1" link set eth0 up
+  serve 80 --property=NetworkNamespacePath="/run/netns/$1"
+}
+serve 3000
+neighbour lan 192.0.2.1
+ip address add 192.0.2.2/24 dev lan
+ip route add default via 192.0.2.1
+neighbour vpn 198.51.100.1
+ip address add 198.51.100.2/24 dev vpn
+# Two virtual machines on a bridge, beside a firewall that forwards nothing.
+ip link add br0 up type bridge
+ip address add 203.0.113.3/24 dev br0
+for number in 1 2; do
+  neighbour vm$number 203.0.113.$number
+  ip link set vm$number master br0
+done
+iptables --policy FORWARD DROP
+
 # Holds 2 GiB, because nothing reads the rest of the block.
 systemd-run --unit=large --slice=user.slice --service-type=notify --property=NotifyAccess=all --property=TimeoutStartSec=infinity \
   sh -c 'dd if=/dev/zero bs=2G iflag=fullblock | { head -c1 >/dev/null; systemd-notify --ready; sleep infinity; }'

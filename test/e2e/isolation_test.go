@@ -1,0 +1,55 @@
+package e2e
+
+import (
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Servers that workstation/owner.sh starts.
+const (
+	inTheLAN  = "192.0.2.1/80"
+	inTheVPN  = "198.51.100.1/80"
+	inAVM     = "203.0.113.2/80"
+	onTheHost = "192.0.2.2/3000"
+)
+
+// answers reports whether a server answers a network namespace, or the host for "".
+func (s *environment) answers(namespace, server, seconds string) bool {
+	command := []string{"timeout", seconds, "bash", "-c", "cat </dev/tcp/" + server}
+	if namespace != "" {
+		command = append([]string{"nsenter", "--net=" + namespace}, command...)
+	}
+	out, _ := s.host.Output(command...)
+	return out == "ok"
+}
+
+func (s *environment) isIsolated() {
+	s.applyShellPod("curious", `cd /host && ls etc/passwd && ! ls home/ada && ! ls root/jav? && ! ls tmp/ssh-agent && ! touch home/lost`)
+	s.await("the pod has ended", func() bool {
+		phase := s.podStatus("curious").Phase
+		return phase == corev1.PodSucceeded || phase == corev1.PodFailed
+	})
+	require.Equal(s, corev1.PodSucceeded, s.podStatus("curious").Phase, s.onHost("sh", "-c", "cat /var/log/pods/default_curious_*/*/*.log"))
+	require.Equal(s, "of the owner", s.onHost("cat", "/opt/cni/bin/bridge"))
+	require.NotRegexp(s, "k0s|cni-test", s.onHost("cat", "/proc/mounts"))
+
+	s.onHost("nft", "delete", "table", "inet", "fivespot")
+	s.await("the rules are loaded again", func() bool {
+		_, err := s.host.Output("nft", "list", "table", "inet", "fivespot")
+		return err == nil
+	})
+	pod := "/proc/" + s.unit("k0sworker", "MainPID") + "/root/run/netns/cni-test"
+	require.True(s, s.answers(pod, inTheLAN, "60"))
+	for _, server := range []string{inTheVPN, inAVM, onTheHost} {
+		require.True(s, s.answers("", server, "60"), server)
+		require.False(s, s.answers(pod, server, "3"), server)
+	}
+}
+
+func (s *environment) keepsTheOwnersNetworks() {
+	require.True(s, s.answers("/run/netns/vm1", inAVM, "60"))
+	s.await("port 8080 is free", func() bool { return s.onHost("ss", "-Hltn", "sport = :8080") == "" })
+	require.Contains(s, s.onHost("journalctl", "-t", "5spot-protect"), "Closing port 8080")
+	s.await("an oops does not reboot the host", func() bool { return s.onHost("sysctl", "-n", "kernel.panic_on_oops") == "0" })
+	require.Equal(s, "2", s.onHost("sysctl", "-n", "net.ipv6.conf.lan.accept_ra"))
+}
