@@ -173,7 +173,15 @@ func (c *ControlPlane) Kubectl() string { return filepath.Join(c.assets, Kubectl
 func (c *ControlPlane) StopAPIServer() error { return c.env.ControlPlane.GetAPIServer().Stop() }
 
 // StartAPIServer starts the API server after StopAPIServer.
-func (c *ControlPlane) StartAPIServer() error { return c.env.ControlPlane.GetAPIServer().Start() }
+// It tries three times, because on a busy machine the API server can exit during its start.
+func (c *ControlPlane) StartAPIServer() (err error) {
+	for range 3 {
+		if err = c.env.ControlPlane.GetAPIServer().Start(); err == nil {
+			break
+		}
+	}
+	return err
+}
 
 // Stop stops the servers and removes their files.
 func (c *ControlPlane) Stop() error {
