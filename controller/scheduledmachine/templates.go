@@ -21,27 +21,32 @@ import (
 // Machine that exists has to keep following that, and the creation reports its own errors.
 func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) (wait, error) {
 	last := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTemplatesValid)
-	current := last != nil && last.ObservedGeneration == s.sm.Generation
+	current, recorded := last != nil && last.ObservedGeneration == s.sm.Generation, s.sm.Annotations[v1alpha1.ToleratedTemplatesAnnotation]
 	// `kubectl replace` of an unchanged manifest drops the annotation, and keeps the generation.
-	dropped := current && last.Reason == v1alpha1.ReasonUnknownFields && s.sm.Annotations[v1alpha1.ToleratedTemplatesAnnotation] == ""
+	dropped := current && last.Reason == v1alpha1.ReasonUnknownFields && recorded == ""
 	if s.deleted() || current && mayJoin(last.Reason) && !dropped {
 		return wait{}, nil
 	}
-	result, tolerated := r.tryTemplates(ctx, s.sm, dropped || last == nil && s.predatesTemplateCheck())
+	result, tolerated := r.tryTemplates(ctx, s.sm, dropped || s.predatesTemplateCheck())
 	if result.reason == "" {
 		return wait{}, nil // the next reconcile tries again
 	}
-	if tolerated != "" && tolerated != s.sm.Annotations[v1alpha1.ToleratedTemplatesAnnotation] {
+	if tolerated != "" && tolerated != recorded {
 		annotations := map[string]any{v1alpha1.ToleratedTemplatesAnnotation: tolerated}
 		if err := r.annotate(ctx, s, "recording the tolerated templates", annotations, nil); retry(err) {
 			return wait{}, err // not a Fault, which would keep the Machine after its schedule has closed
 		}
 	}
 	s.set(v1alpha1.ConditionTemplatesValid, result)
-	if !mayJoin(result.reason) && s.machine == nil && !s.sm.Status.InSchedule && s.sm.Spec.IsEnabled() && !s.sm.Spec.KillSwitch {
+	if !mayJoin(result.reason) && s.awaitsSchedule() {
 		return wait{}, &Fault{Reason: result.reason, Message: result.message}
 	}
 	return wait{}, nil
+}
+
+// awaitsSchedule reports whether only the closed schedule keeps the machine out.
+func (s *scope) awaitsSchedule() bool {
+	return s.machine == nil && !s.sm.Status.InSchedule && s.sm.Spec.IsEnabled() && !s.sm.Spec.KillSwitch
 }
 
 // mayJoin reports whether a Machine can be created with that reason of TemplatesValid.
@@ -51,7 +56,7 @@ func mayJoin(reason string) bool {
 
 // predatesTemplateCheck reports whether a controller up to 1.2.0 has accepted this spec.
 func (s *scope) predatesTemplateCheck() bool {
-	return s.before.Status.ObservedGeneration == s.before.Generation &&
+	return s.condition(v1alpha1.ConditionTemplatesValid).reason == "" && s.before.Status.ObservedGeneration == s.before.Generation &&
 		(s.sm.Status.LastScheduledTime != nil || s.condition(v1alpha1.ConditionStalled).reason == "")
 }
 
