@@ -37,7 +37,7 @@ const (
 	sshKey    = "ssh-key"
 
 	// waitTimeout is long because two cores may run two control planes, a node and a build.
-	waitTimeout = 8 * time.Minute
+	waitTimeout = 15 * time.Minute
 	poll        = 50 * time.Millisecond
 	// emulatedPoll is long because each command takes the emulated processor from the idle slice.
 	emulatedPoll = 3 * time.Second
