@@ -1,0 +1,88 @@
+// Package desk finds out from systemd-logind whether the owner is at the workstation, and keeps a
+// lent one from suspending while the owner is away. desk.sh of package hostscripts has the same
+// rules for the check before a join.
+package desk
+
+import (
+	"slices"
+	"strings"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+)
+
+// Session has the properties of an org.freedesktop.login1.Session.
+type Session struct {
+	// User is the name of the account.
+	User string
+	// Class begins with "user" for a person. A login screen, cron and a user's systemd have others.
+	Class string
+	// Host is where a remote login comes from.
+	Host   string
+	Remote bool
+	// Closing is true after the logout, while processes of the session remain.
+	Closing bool
+	Locked  bool
+	Idle    bool
+}
+
+// Login is the SSH login of k0smotron at the join. It logs in again for the clean-up.
+type Login struct{ User, Host string }
+
+// State is a summary of all sessions. Its text is for the owner.
+type State string
+
+// The states. Only in Locked does a listed program that already runs not count.
+const (
+	Locked      State = "all sessions are locked"
+	Unlocked    State = "a session is unlocked, or its screen locker does not set LockedHint"
+	RemoteLogin State = "a user is logged in over the network"
+	NoSessions  State = "logind has no session of a user"
+	Unknown     State = "logind does not answer"
+)
+
+// Presence is what logind reports about the owner.
+type Presence struct {
+	State State `json:"state"`
+	// Error is the cause of Unknown.
+	Error string `json:"error,omitempty"`
+	// Away is true if every session is locked or idle, or there is none.
+	Away      bool `json:"away"`
+	OnBattery bool `json:"onBattery"`
+}
+
+// PresenceOf summarizes sessions.
+func PresenceOf(sessions []Session, provider Login) Presence {
+	people := slices.DeleteFunc(slices.Clone(sessions), func(s Session) bool { return s.Closing || !strings.HasPrefix(s.Class, "user") })
+	// The owner may use the same account as k0smotron. Then only the address tells them apart.
+	shared := slices.ContainsFunc(people, func(s Session) bool { return !s.Remote && s.User == provider.User })
+	people = slices.DeleteFunc(people, func(s Session) bool {
+		return s.Remote && s.User == provider.User && (!shared || s.Host == provider.Host)
+	})
+	p := Presence{State: Locked, Away: !slices.ContainsFunc(people, func(s Session) bool { return s.Remote || !s.Locked && !s.Idle })}
+	switch {
+	case len(people) == 0:
+		p.State = NoSessions
+	case slices.ContainsFunc(people, func(s Session) bool { return !s.Remote && !s.Locked }):
+		p.State = Unlocked
+	case slices.ContainsFunc(people, func(s Session) bool { return s.Remote }):
+		p.State = RemoteLogin
+	}
+	return p
+}
+
+// StaysAwake reports whether a lent host is kept from suspending.
+func (p Presence) StaysAwake() bool { return p.Away && !p.OnBattery }
+
+// Reason returns the reason of a request for a program that was tolerated until now. It is empty
+// if nobody has unlocked or logged in.
+func (p Presence) Reason() string {
+	return map[State]string{Unlocked: reclaim.ReasonUnlocked, RemoteLogin: reclaim.ReasonRemoteLogin}[p.State]
+}
+
+// String returns the state with its cause.
+func (p Presence) String() string {
+	if p.Error != "" {
+		return string(p.State) + ": " + p.Error
+	}
+	return string(p.State)
+}

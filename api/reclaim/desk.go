@@ -1,0 +1,15 @@
+package reclaim
+
+// ConfigLendWhileLocked is a line of reclaim.toml that stands for spec.lendWhileLocked. It is a
+// comment, so that an earlier agent and the shell tool can read the file. They request the removal
+// as soon as they find a listed program.
+const ConfigLendWhileLocked = "# lend-while-locked: true"
+
+// Reasons of a request with spec.lendWhileLocked, when the owner returns to a listed program that
+// was left running.
+const (
+	// ReasonUnlocked means that a local session was unlocked, or a new one was opened.
+	ReasonUnlocked = "desk-in-use: unlocked session"
+	// ReasonRemoteLogin means that a user has logged in over the network.
+	ReasonRemoteLogin = "desk-in-use: remote login"
+)
