@@ -24,6 +24,8 @@ type report struct {
 	Substrings int      `json:"substrings"`
 	Warnings   []string `json:"warnings"`
 	Matches    []hit    `json:"matches"`
+	// Tolerated is true while the matches do not count, because the desk is locked.
+	Tolerated bool `json:"tolerated,omitempty"`
 }
 
 func checkCommand(env Env, o *options) *cobra.Command {
@@ -44,7 +46,7 @@ func checkCommand(env Env, o *options) *cobra.Command {
 			if err := print(env.Out, r); err != nil {
 				return err
 			}
-			if len(r.Matches) > 0 {
+			if len(r.Matches) > 0 && !r.Tolerated {
 				return &codedError{ExitMatch, errReported}
 			}
 			return nil
@@ -55,14 +57,15 @@ func checkCommand(env Env, o *options) *cobra.Command {
 }
 
 func check(ctx context.Context, env Env, path string) (report, error) {
-	c, ofEntries, err := readConfig(ctx, env, path)
+	file, err := readConfig(ctx, env, path)
 	if err != nil {
 		return report{}, err
 	}
+	c := file.Config
 	found, err := hits(ctx, env, match.New(c))
 	return report{
 		File: path, Hash: c.Hash(), Commands: len(c.MatchCommands), Substrings: len(c.MatchArgvSubstrings),
-		Warnings: append(warnings(c), ofEntries...), Matches: found,
+		Warnings: append(warnings(c), file.Warnings...), Matches: found, Tolerated: deskIsFree(ctx, env, file),
 	}, err
 }
 
@@ -79,15 +82,15 @@ func warnings(c reclaim.Config) []string {
 
 // readConfig reads a configuration and returns an error where the agent would refuse it. A missing
 // file has its own explanation.
-func readConfig(ctx context.Context, env Env, path string) (reclaim.Config, []string, error) {
-	c, warnings, err := config.Read(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
+func readConfig(ctx context.Context, env Env, path string) (config.Snapshot, error) {
+	file, err := config.ReadSnapshot(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("there is no configuration file %s, so no process can match; --config names another file", path)
 	}
 	if err != nil {
-		return c, nil, &codedError{ExitUsage, err}
+		return file, &codedError{ExitUsage, err}
 	}
-	return c, warnings, nil
+	return file, nil
 }
 
 // checkInit returns an error if PID 1 matches: the machine would leave the cluster each time it
@@ -117,6 +120,9 @@ func printReport(out io.Writer, r report) error {
 	}
 	for _, m := range r.Matches {
 		fmt.Fprintf(out, "match: PID %d %q by %s %q\n", m.PID, m.Comm, m.List, m.Entry)
+	}
+	if r.Tolerated {
+		fmt.Fprintln(out, toleratedNote)
 	}
 	_, err := fmt.Fprintf(out, "running processes that match: %d\n", len(r.Matches))
 	return err

@@ -20,20 +20,22 @@ func explainCommand(env Env, o *options) *cobra.Command {
 			if err != nil || pid < 1 {
 				return &codedError{ExitUsage, fmt.Errorf("%q is not a process id", args[0])}
 			}
-			c, warnings, err := readConfig(cmd.Context(), env, o.config)
+			file, err := readConfig(cmd.Context(), env, o.config)
 			if err != nil {
 				return err
 			}
-			for _, warning := range warnings {
+			for _, warning := range file.Warnings {
 				fmt.Fprintln(env.Err, "warning:", warning)
 			}
 			p, err := readProcess(cmd.Context(), env, pid)
 			if err != nil {
 				return err
 			}
-			v := match.New(c).Judge(asService(p))
+			v := match.New(file.Config).Judge(asService(p))
 			explain(env.Out, p, v)
-			if v.Fires() {
+			if v.Fires() && deskIsFree(cmd.Context(), env, file) {
+				fmt.Fprintln(env.Out, toleratedNote)
+			} else if v.Fires() {
 				return &codedError{ExitMatch, errReported}
 			}
 			return nil

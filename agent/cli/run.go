@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/agent/config"
+	"5spot.finos.org/node-reclaim/agent/desk"
 	"5spot.finos.org/node-reclaim/agent/guard"
 	"5spot.finos.org/node-reclaim/agent/latest"
 	"5spot.finos.org/node-reclaim/agent/reclaimer"
@@ -58,12 +59,13 @@ func run(ctx context.Context, env Env, o *options, poll bool, log *slog.Logger) 
 		Root: env.Proc, Self: os.Getpid(), Clock: env.Clock, Log: log, Poll: poll, Dial: watch.Connector,
 		Beat: func() { beats.Put(struct{}{}) },
 	})
+	presence := desk.NewWatcher(env.desk(), log)
 	agent := reclaimer.New(reclaimer.Options{
 		Observer: observer, Record: recordFile(env, log), Beats: beats.C(), Config: file, Node: link, Notifier: sdnotify.New(env.Clock, log),
-		Guard: guard.Guard{Root: env.Root}, Clock: env.Clock, Log: log, Version: env.Version, Installed: func() bool { return exists(env.Installed) },
+		Desk: presence, Guard: guard.Guard{Root: env.Root}, Clock: env.Clock, Log: log, Version: env.Version, Installed: func() bool { return exists(env.Installed) },
 	})
 	var parts sync.WaitGroup
-	for _, part := range []func(context.Context){file.Run, reloadOnHangup(file)} {
+	for _, part := range []func(context.Context){file.Run, presence.Run, reloadOnHangup(file)} {
 		parts.Go(func() { part(ctx) })
 	}
 	linked, unlink := context.WithCancel(context.WithoutCancel(ctx)) // Reclaimer writes to the Node once more after ctx has ended

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/agent/config"
+	"5spot.finos.org/node-reclaim/agent/desk"
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
@@ -26,6 +27,8 @@ type status struct {
 	// Keep is true while /etc/5spot/keep exists, which keeps the machine from joining again.
 	Keep bool       `json:"keep"`
 	Node nodeStatus `json:"node"`
+	// Desk is what logind reports now.
+	Desk desk.Presence `json:"desk"`
 	// Agent is the last state that the agent has written on the Node.
 	Agent   *reclaim.AgentState `json:"agent,omitempty"`
 	Request *requestStatus      `json:"request,omitempty"`
@@ -34,12 +37,13 @@ type status struct {
 }
 
 type configStatus struct {
-	File       string `json:"file"`
-	Hash       string `json:"hash,omitempty"`
-	Commands   int    `json:"commands"`
-	Substrings int    `json:"substrings"`
-	Error      string `json:"error,omitempty"`
-	refused    bool
+	File            string `json:"file"`
+	Hash            string `json:"hash,omitempty"`
+	Commands        int    `json:"commands"`
+	Substrings      int    `json:"substrings"`
+	LendWhileLocked bool   `json:"lendWhileLocked,omitempty"`
+	Error           string `json:"error,omitempty"`
+	refused         bool
 }
 
 type nodeStatus struct {
@@ -87,6 +91,7 @@ func newStatus(ctx context.Context, env Env, o *options) status {
 	v := firstView(ctx, env, o)
 	s := status{
 		Configuration: newConfigStatus(ctx, env, o.config),
+		Desk:          readDesk(ctx, env),
 		Keep:          exists(filepath.Join(env.Root, reclaim.KeepPath)),
 		Node:          nodeStatus{Standing: v.Standing, Name: v.Node.Name, UID: v.Node.UID, Label: v.Node.Labels[reclaim.LabelAgent], Detail: v.Detail},
 	}
@@ -120,11 +125,12 @@ func firstView(ctx context.Context, env Env, o *options) node.View {
 }
 
 func newConfigStatus(ctx context.Context, env Env, path string) configStatus {
-	c, _, err := config.Read(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
+	file, err := config.ReadSnapshot(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
 	if err != nil {
 		return configStatus{File: path, Error: err.Error(), refused: !errors.Is(err, fs.ErrNotExist)}
 	}
-	return configStatus{File: path, Hash: c.Hash(), Commands: len(c.MatchCommands), Substrings: len(c.MatchArgvSubstrings)}
+	c := file.Config
+	return configStatus{File: path, Hash: c.Hash(), Commands: len(c.MatchCommands), Substrings: len(c.MatchArgvSubstrings), LendWhileLocked: file.LendWhileLocked}
 }
 
 func (s status) code() int {
@@ -174,6 +180,7 @@ func printStatus(out io.Writer, s status) error {
 	if r := s.Request; r != nil {
 		row("request", "%s, %s", r.Reason, r.At.Format(time.RFC3339))
 	}
+	row("desk", "%s", describeDesk(s.Desk, s.Configuration.LendWhileLocked))
 	return w.Flush()
 }
 

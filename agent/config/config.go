@@ -38,6 +38,8 @@ type Snapshot struct {
 	Own bool
 	// SlowRenewal is true when that file has the line reclaim.ConfigSlowRenewal.
 	SlowRenewal bool
+	// LendWhileLocked is true when that file has the line reclaim.ConfigLendWhileLocked.
+	LendWhileLocked bool
 	// Fault is why the file on disk is not in force. It is nil if the file is valid or missing.
 	Fault error
 	// Warnings name the entries of the file that are skipped, or probably mistakes.
@@ -64,11 +66,12 @@ func New(path string, check func(reclaim.Config) error, log *slog.Logger) *File 
 // Read reads the file once. A missing file is an error. check refuses a configuration that cannot be
 // used on this host; the entries that cause this are skipped with a warning.
 func Read(path string, check func(reclaim.Config) error) (c reclaim.Config, warnings []string, err error) {
-	s, err := read(path, check)
+	s, err := ReadSnapshot(path, check)
 	return s.Config, s.Warnings, err
 }
 
-func read(path string, check func(reclaim.Config) error) (Snapshot, error) {
+// ReadSnapshot is Read with all that the file says.
+func ReadSnapshot(path string, check func(reclaim.Config) error) (Snapshot, error) {
 	data, err := readStart(path)
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("reading the configuration: %w", err)
@@ -78,7 +81,17 @@ func read(path string, check func(reclaim.Config) error) (Snapshot, error) {
 		c, warnings, err = reclaim.Load(path, data, check)
 	}
 	own, slow := !bytes.HasPrefix(data, []byte(reclaim.ConfigHeader)), bytes.Contains(data, []byte(reclaim.ConfigSlowRenewal))
-	return Snapshot{Config: c, Present: true, Own: own, SlowRenewal: slow, Warnings: warnings}, err
+	return Snapshot{Config: c, Present: true, Own: own, SlowRenewal: slow, LendWhileLocked: lendsWhileLocked(data), Warnings: warnings}, err
+}
+
+// lendsWhileLocked compares whole lines, because an entry may have the same text.
+func lendsWhileLocked(data []byte) bool {
+	for line := range bytes.Lines(bytes.TrimPrefix(data, []byte("\ufeff"))) {
+		if string(bytes.TrimSpace(line)) == reclaim.ConfigLendWhileLocked {
+			return true
+		}
+	}
+	return false
 }
 
 // readStart reads no more of a file than Load needs to find that it is too large.
@@ -153,19 +166,20 @@ func (f *File) load() {
 // next returns the snapshot after reading the file once. A missing file means that there is nothing
 // to match. An invalid file changes nothing.
 func (f *File) next() Snapshot {
-	s, err := read(f.path, f.check)
+	s, err := ReadSnapshot(f.path, f.check)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return Snapshot{Config: reclaim.Config{PollIntervalMS: reclaim.DefaultPollIntervalMS}}
 	case err != nil:
-		return Snapshot{Config: f.current.Config, Present: f.current.Present, Own: f.current.Own, SlowRenewal: f.current.SlowRenewal, Fault: err}
+		s = f.current
+		s.Fault, s.Warnings = err, nil
 	}
 	return s
 }
 
 func same(a, b Snapshot) bool {
 	return reflect.DeepEqual(a.Config, b.Config) && a.Present == b.Present && a.Own == b.Own && a.SlowRenewal == b.SlowRenewal &&
-		text(a.Fault) == text(b.Fault)
+		a.LendWhileLocked == b.LendWhileLocked && text(a.Fault) == text(b.Fault)
 }
 
 func text(err error) string {

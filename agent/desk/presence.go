@@ -53,7 +53,7 @@ type Presence struct {
 // PresenceOf summarizes sessions.
 func PresenceOf(sessions []Session, provider Login) Presence {
 	people := slices.DeleteFunc(slices.Clone(sessions), func(s Session) bool { return s.Closing || !strings.HasPrefix(s.Class, "user") })
-	// The owner may use the same account as k0smotron. Then only the address tells them apart.
+	// The owner may use the same account as k0smotron. Then only the address distinguishes them.
 	shared := slices.ContainsFunc(people, func(s Session) bool { return !s.Remote && s.User == provider.User })
 	people = slices.DeleteFunc(people, func(s Session) bool {
 		return s.Remote && s.User == provider.User && (!shared || s.Host == provider.Host)
@@ -74,7 +74,7 @@ func PresenceOf(sessions []Session, provider Login) Presence {
 func (p Presence) StaysAwake() bool { return p.Away && !p.OnBattery }
 
 // Reason returns the reason of a request for a program that was tolerated until now. It is empty
-// if nobody has unlocked or logged in.
+// without an unlock or a login.
 func (p Presence) Reason() string {
 	return map[State]string{Unlocked: reclaim.ReasonUnlocked, RemoteLogin: reclaim.ReasonRemoteLogin}[p.State]
 }

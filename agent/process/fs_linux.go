@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -137,6 +138,30 @@ func (fs *FS) startedByKernel(s stat) bool {
 		}
 	}
 	return false
+}
+
+// Descends reports whether is returns true for a process or one of its ancestors. It returns ErrGone
+// if the process has ended.
+func (fs *FS) Descends(pid int, is func(pid int, startTime uint64) bool) (bool, error) {
+	s, err := fs.stat(pid)
+	if err != nil {
+		return false, err
+	}
+	for !is(pid, s.startTime) {
+		if pid = s.parent; pid <= 1 {
+			return false, nil
+		}
+		if s, err = fs.stat(pid); err != nil {
+			return false, nil // the ancestor has just ended
+		}
+	}
+	return true, nil
+}
+
+// Ended reports whether the process with this PID and start time has ended.
+func (fs *FS) Ended(pid int, startTime uint64) bool {
+	s, err := fs.stat(pid)
+	return errors.Is(err, ErrGone) || err == nil && (s.ended() || s.startTime != startTime)
 }
 
 // cmdline reads the arguments into buf. It may block. After the main thread has ended, the

@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"5spot.finos.org/node-reclaim/agent/config"
+	"5spot.finos.org/node-reclaim/agent/desk"
 	"5spot.finos.org/node-reclaim/agent/match"
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/agent/watch"
@@ -37,6 +38,7 @@ type fakeObserver struct {
 
 func (o *fakeObserver) Arm(*match.Matcher)                         { o.set(1, true, nil) }
 func (o *fakeObserver) Change(_ *match.Matcher, last watch.Record) { o.set(1, true, &last) }
+func (o *fakeObserver) Tolerate(*match.Matcher)                    { o.set(1, true, &toleratesAll) }
 func (o *fakeObserver) Disarm()                                    { o.set(0, false, nil) }
 func (o *fakeObserver) Matches() <-chan watch.Match                { return o.matches }
 func (o *fakeObserver) Modes() <-chan watch.Mode                   { return o.modes }
@@ -214,8 +216,10 @@ type agent struct {
 	*notices
 	*memory
 	guard     *fakeGuard
+	desk      *fakeDesk
 	beats     chan struct{}
 	config    fakeConfig
+	first     config.Snapshot
 	installed bool
 	noMode    bool
 	stop      func() // and wait for the end
@@ -233,6 +237,8 @@ func start(t *testing.T, change ...func(*agent)) *agent {
 		notices: &notices{},
 		memory:  &memory{},
 		guard:   &fakeGuard{},
+		desk:    &fakeDesk{changes: make(chan desk.Presence)},
+		first:   javaConfig,
 		beats:   make(chan struct{}),
 		config:  make(fakeConfig),
 	}
@@ -240,13 +246,13 @@ func start(t *testing.T, change ...func(*agent)) *agent {
 		c(a)
 	}
 	r := New(Options{Observer: a.fakeObserver, Record: a.memory, Beats: a.beats, Config: a.config, Node: a.fakeNode, Notifier: a.notices, Clock: clock.RealClock{},
-		Guard: a.guard, Log: slog.New(slog.NewTextHandler(a.notices, nil)), Version: "v1", Installed: func() bool { return a.installed }})
+		Guard: a.guard, Desk: a.desk, Log: slog.New(slog.NewTextHandler(a.notices, nil)), Version: "v1", Installed: func() bool { return a.installed }})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); r.Run(ctx) }()
 	a.stop = func() { cancel(); <-done }
 	t.Cleanup(a.stop)
-	a.config <- javaConfig
+	a.config <- a.first
 	if !a.noMode {
 		a.modes <- watch.Mode{Name: "proc-connector"}
 	}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"5spot.finos.org/node-reclaim/agent/config"
+	"5spot.finos.org/node-reclaim/agent/desk"
 	"5spot.finos.org/node-reclaim/agent/match"
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/agent/watch"
@@ -21,6 +22,8 @@ import (
 type Observer interface {
 	// Arm starts watching with a sweep over all processes. It never blocks.
 	Arm(m *match.Matcher)
+	// Tolerate is Arm at a locked desk: processes that already run, and their descendants, do not match.
+	Tolerate(m *match.Matcher)
 	// Change is Arm after a change of the configuration: processes that already run do not match
 	// new entries.
 	Change(m *match.Matcher, last watch.Record)
@@ -60,6 +63,7 @@ type Options struct {
 	Config   Config
 	Node     Node
 	Guard    Guard
+	Desk     Desk
 	Notifier Notifier
 	Clock    clock.Clock
 	Log      *slog.Logger
@@ -100,6 +104,13 @@ type Reclaimer struct {
 	vetoed         bool
 	stopEscalation context.CancelFunc
 
+	presence desk.Presence
+	// tolerating is true while the observer may tolerate programs. returned is why that has ended,
+	// until a sweep has found none of them.
+	tolerating bool
+	returned   string
+	lent       bool
+
 	requests *attempts
 	states   *attempts
 	trouble  trouble
@@ -107,12 +118,14 @@ type Reclaimer struct {
 
 // New returns a Reclaimer. Call Run to start it.
 func New(o Options) *Reclaimer {
+	record := o.Record.Load()
 	return &Reclaimer{
-		opts:     o,
-		record:   o.Record.Load(),
-		vetoed:   o.Guard.Vetoed(),
-		requests: newAttempts(o.Clock, node.Backoff),
-		states:   newAttempts(o.Clock, stateBackoff),
+		opts:       o,
+		record:     record,
+		tolerating: record != nil && len(record.Tolerated) > 0,
+		vetoed:     o.Guard.Vetoed(),
+		requests:   newAttempts(o.Clock, node.Backoff),
+		states:     newAttempts(o.Clock, stateBackoff),
 	}
 }
 
@@ -141,6 +154,7 @@ func (r *Reclaimer) next(ctx context.Context) bool {
 		r.onRecord(w)
 	case g := <-r.opts.Observer.Modes():
 		r.mode = g
+	case r.presence = <-r.opts.Desk.Changes():
 	case <-r.opts.Beats:
 		// The watchdog is notified only here, so that it covers both loops: the observer's, which
 		// sends the beats, and this one.
@@ -160,7 +174,7 @@ func (r *Reclaimer) next(ctx context.Context) bool {
 // reconcile derives the state and applies it. It runs after every event, and does nothing if
 // nothing has changed.
 func (r *Reclaimer) reconcile(ctx context.Context) {
-	if !r.known {
+	if !r.known || !r.deskKnown() {
 		return
 	}
 	r.reconcilePending()
@@ -168,6 +182,7 @@ func (r *Reclaimer) reconcile(ctx context.Context) {
 	r.request(ctx)
 	r.escalate(ctx)
 	r.announce(ctx)
+	r.reportLent()
 	r.notify()
 }
 
@@ -196,10 +211,12 @@ func (r *Reclaimer) enter(next verdict) {
 		}
 	}
 	r.current = next
-	switch {
-	case !next.Watch:
+	if !next.Watch {
 		r.disarm()
-	case r.armedWith != r.hash:
+		return
+	}
+	r.endTolerance()
+	if r.armedWith != r.hash {
 		r.arm()
 	}
 }
@@ -212,7 +229,7 @@ func (r *Reclaimer) onMatch(m watch.Match) {
 	}
 	r.opts.Log.Info("a process matches", "match", m)
 	r.match = m
-	r.pending = &pending{request: reclaim.Request{Reason: reclaim.ProcessMatch(m.Rule.Entry), At: m.SeenAt}}
+	r.pending = &pending{request: reclaim.Request{Reason: r.reasonFor(m), At: m.SeenAt}}
 	r.requests.reset()
 	r.states.cancel() // otherwise the request could fail with a conflict
 }

@@ -16,20 +16,27 @@ type RecordFile interface {
 }
 
 // arm arms the observer. Only if the agent was armed until now, also before a restart, are running
-// processes exempt from new entries. After a reclaim or an opt-in they match at once.
+// processes exempt from new entries. After a reclaim or an opt-in they match at once, unless
+// the desk is free.
 func (r *Reclaimer) arm() {
 	r.armedWith, r.armedAt = r.hash, r.opts.Clock.Now()
 	m := match.New(r.config.Config)
-	r.changing = r.record != nil
-	if r.changing {
+	switch {
+	case r.record != nil:
+		r.changing = true
 		r.opts.Observer.Change(m, *r.record)
-		return
+	case r.deskFree() && r.returned == "":
+		r.changing, r.tolerating = true, true
+		r.opts.Observer.Tolerate(m)
+	default:
+		r.changing = r.config.LendWhileLocked // the Node takes no pods until the sweep has found no program
+		r.opts.Observer.Arm(m)
 	}
-	r.opts.Observer.Arm(m)
 }
 
 // disarm disarms the observer and deletes the Record.
 func (r *Reclaimer) disarm() {
+	r.tolerating, r.returned = false, ""
 	if r.armedWith != "" {
 		r.armedWith = ""
 		r.opts.Observer.Disarm()
@@ -45,6 +52,7 @@ func (r *Reclaimer) disarm() {
 func (r *Reclaimer) onRecord(next watch.Record) {
 	before := r.alreadyRunning()
 	r.record, r.changing = &next, false
+	r.tolerating, r.returned = len(next.Tolerated) > 0, ""
 	r.opts.Record.Save(r.record)
 	if now := r.alreadyRunning(); len(now) > 0 && !slices.Equal(before, now) {
 		r.opts.Log.Info("programs of new entries already run, they count from their next start", "entries", now)

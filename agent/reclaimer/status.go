@@ -33,6 +33,9 @@ func (r *Reclaimer) line() string {
 	if entries := r.alreadyRunning(); len(entries) > 0 {
 		parts = append(parts, fmt.Sprintf("already running, counts from its next start: %q", reclaim.ShortEntries(entries)))
 	}
+	if r.tolerating {
+		parts = append(parts, "tolerates running programs until the desk is unlocked")
+	}
 	if r.view.Node.Name != "" {
 		parts = append(parts, "Node "+r.view.Node.Name)
 	}

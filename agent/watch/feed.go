@@ -139,7 +139,7 @@ func (l *loop) check(ctx context.Context, r *process.Reader, event procevents.Ev
 	if err != nil {
 		l.counters.gone.Add(1)
 	}
-	if hit != nil && !(event.Renamed && a.exempt.Load().has(newRunning(*hit))) {
+	if hit != nil && !a.tolerated.admits(l.fs, newRunning(*hit)) && !(event.Renamed && a.exempt.Load().has(newRunning(*hit))) {
 		l.emit(a, *hit, SourceExec)
 		// The agent runs on one processor. Without this, the request would be delayed until the
 		// runtime detects that the next read of the feed blocks.

@@ -106,10 +106,11 @@ type Observer struct {
 // aim is the result of one call of Arm or Change. A match that was found for an earlier one is
 // dropped.
 type aim struct {
-	matcher *match.Matcher
-	exempt  atomic.Pointer[exempt]
-	// recorded is true once a Record was delivered.
-	recorded bool
+	matcher   *match.Matcher
+	exempt    atomic.Pointer[exempt]
+	tolerated *tolerated
+	// recorded is the last Record that was delivered.
+	recorded *Record
 }
 
 // New returns an Observer. Call Run to start it.
@@ -121,14 +122,22 @@ func New(o Options) *Observer {
 
 // Arm starts matching with m, beginning with a sweep over all processes. It can be called at any
 // time, and never blocks.
-func (o *Observer) Arm(m *match.Matcher) { o.arm(m, &exempt{}) }
+func (o *Observer) Arm(m *match.Matcher) { o.arm(m, &exempt{}, nil) }
+
+// Tolerate is Arm at a locked desk: processes that already run do not match, nor do their
+// descendants. Change continues that for the processes in Record.Tolerated.
+func (o *Observer) Tolerate(m *match.Matcher) {
+	o.arm(m, &exempt{}, &tolerated{all: true, running: map[int]Running{}})
+}
 
 // Change is Arm for an Observer that was armed before; last is its last Record. Processes that
 // already run do not match entries that are new since then. The next start of such a program does.
-func (o *Observer) Change(m *match.Matcher, last Record) { o.arm(m, newExempt(last)) }
+func (o *Observer) Change(m *match.Matcher, last Record) {
+	o.arm(m, newExempt(last), newTolerated(last.Tolerated))
+}
 
-func (o *Observer) arm(m *match.Matcher, e *exempt) {
-	a := &aim{matcher: m}
+func (o *Observer) arm(m *match.Matcher, e *exempt, t *tolerated) {
+	a := &aim{matcher: m, tolerated: t}
 	a.exempt.Store(e)
 	o.aimAt(a)
 }

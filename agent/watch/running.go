@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -17,6 +16,8 @@ type Record struct {
 	Config reclaim.Config `json:"config"`
 	// Running has the processes that do not count, sorted by PID.
 	Running []Running `json:"running,omitempty"`
+	// Tolerated has the processes that were left running at a locked desk, sorted by PID.
+	Tolerated []Running `json:"tolerated,omitempty"`
 }
 
 // Running is a process that already ran when the entry that it matches was added to the
@@ -67,11 +68,11 @@ func (e *exempt) has(p Running) bool {
 	if e.before != nil { // the configuration has changed, and possibly the first entry that p matches
 		known.Entry = p.Entry
 	}
-	return known == p || p.Forked && e.hasEntry(p.Entry)
+	return known == p || p.Forked && hasEntry(e.running, p.Entry)
 }
 
-func (e *exempt) hasEntry(entry string) bool {
-	for _, p := range e.running {
+func hasEntry(running map[int]Running, entry string) bool {
+	for _, p := range running {
 		if p.Entry == entry {
 			return true
 		}
@@ -114,16 +115,13 @@ func (e *exempt) unread(ctx context.Context, r *process.Reader, m *match.Matcher
 }
 
 // swept stores the result of a complete sweep, and delivers a Record if it has changed.
-func (o *Observer) swept(a *aim, running map[int]Running) {
+func (o *Observer) swept(a *aim, running map[int]Running, tolerated []Running) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	last := a.exempt.Swap(&exempt{running: running})
-	if o.aim != a || a.recorded && maps.Equal(last.running, running) {
+	if o.aim != a || a.recorded != nil && maps.Equal(last.running, running) && slices.Equal(a.recorded.Tolerated, tolerated) {
 		return
 	}
-	a.recorded = true
-	o.records.Put(Record{
-		Config:  a.matcher.Config(),
-		Running: slices.SortedFunc(maps.Values(running), func(a, b Running) int { return cmp.Compare(a.PID, b.PID) }),
-	})
+	a.recorded = &Record{Config: a.matcher.Config(), Running: byPID(running), Tolerated: tolerated}
+	o.records.Put(*a.recorded)
 }

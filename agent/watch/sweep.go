@@ -63,6 +63,9 @@ func (l *loop) sweepOnce(ctx context.Context, a *aim) error {
 	exempt, running, matched := a.exempt.Load(), map[int]Running{}, false
 	err := r.Sweep(ctx, a.matcher, func(hit process.Hit) bool {
 		p := newRunning(hit)
+		if a.tolerated.admits(l.fs, p) {
+			return true
+		}
 		if exempt.has(p) || exempt.added(ctx, r, hit) {
 			running[p.PID] = p
 			return true
@@ -76,7 +79,7 @@ func (l *loop) sweepOnce(ctx context.Context, a *aim) error {
 	}
 	maps.Copy(running, exempt.unread(ctx, r, a.matcher, running))
 	if ctx.Err() == nil {
-		l.swept(a, running)
+		l.swept(a, running, a.tolerated.swept(l.fs))
 	}
 	return nil
 }

@@ -39,15 +39,23 @@ func (w *Workstation) Match(commands ...string) error {
 func (w *Workstation) StartAgent(path string, flags ...string) (*Agent, error) {
 	args := append([]string{"run", "--skip-host-id-check", "--config", w.Config(), "--kubeconfig", w.Kubeconfig()}, flags...)
 	cmd := exec.Command(path, args...)
-	cmd.Env = append(os.Environ(), "RUNTIME_DIRECTORY="+w.dir) // kept across restarts of the agent
+	cmd.Env = w.agentEnv()
 	p, err := process.Start(cmd)
 	return &Agent{p}, err
+}
+
+// agentEnv has a directory that is kept across restarts of the agent, and keeps it from the system bus
+// of this machine.
+func (w *Workstation) agentEnv() []string {
+	return append(os.Environ(), "RUNTIME_DIRECTORY="+w.dir, "DBUS_SYSTEM_BUS_ADDRESS=unix:path=/nonexistent")
 }
 
 // Ask runs another command of the agent, and returns its output.
 func (w *Workstation) Ask(ctx context.Context, path string, args ...string) (string, error) {
 	args = append(args, "--skip-host-id-check", "--config", w.Config(), "--kubeconfig", w.Kubeconfig())
-	out, err := exec.CommandContext(ctx, path, args...).CombinedOutput()
+	cmd := exec.CommandContext(ctx, path, args...)
+	cmd.Env = w.agentEnv()
+	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
 
