@@ -82,6 +82,9 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 	if err != nil {
 		return nil, err
 	}
+	if err := model.Use(o.sources); err != nil {
+		return nil, err
+	}
 	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), model.Warnings(len(found.Hosts)))
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
 	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)

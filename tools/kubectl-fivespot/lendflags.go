@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
 // openLimit is the longest value of --for. A longer time belongs in the schedule.
@@ -22,6 +23,7 @@ const openLimit = 7 * 24 * time.Hour
 type lendOptions struct {
 	from, like, cluster, k0sVersion, duration, dryRun string
 	programs                                          []string
+	sources                                           lend.Sources
 	// host has the flags that are fields of an inventory.
 	host map[string]*string
 	// columns has the titles of an inventory's columns by field.
@@ -63,6 +65,10 @@ port, ssh-user, ssh-key, ssh-secret, timezone and labels.`,
 	flags.StringVar(&o.like, "like", "", "Model: a ScheduledMachine, or a manifest with one")
 	flags.StringVar(&o.cluster, "cluster-name", "", "Child cluster, if the namespace has several")
 	flags.StringVar(&o.k0sVersion, "k0s-version", "", "Version of k0s (default: the model's or cluster's)")
+	flags.BoolVar(&o.sources.Preinstalled, "k0s-preinstalled", false, "Use /usr/local/bin/k0s of the host")
+	flags.StringVar(&o.sources.URL, "k0s-url", "", "Download the program k0s from this URL")
+	flags.StringVar(&o.sources.Bundle, "image-bundle", "", "Path of an archive of images on the host")
+	flags.StringVar(&o.sources.Mirror, "registry-mirror", "", "URL of a mirror for all registries")
 	flags.StringArrayVar(&o.programs, "programs", nil, "Entries of killIfCommands, for example idea,steam")
 	flags.StringVar(&o.duration, "for", "", "Open the schedule now, for example for 1h")
 	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client, or server to validate")
@@ -112,7 +118,7 @@ func (o *lendOptions) onlyOpens() bool {
 			return false
 		}
 	}
-	return o.duration != "" && o.from+o.like+o.cluster+o.k0sVersion == "" && o.programs == nil
+	return o.duration != "" && o.from+o.like+o.cluster+o.k0sVersion == "" && o.programs == nil && o.sources == lend.Sources{}
 }
 
 // until returns the end of --for, or zero.

@@ -1,0 +1,54 @@
+# A workstation that joins without the Internet. See docs/offline.md.
+apiVersion: 5spot.finos.org/v1alpha1
+kind: ScheduledMachine
+metadata:
+  name: ws-offline
+  namespace: team-a
+  annotations:
+    5spot.finos.org/agent-check: strict
+spec:
+  clusterName: team-a-child
+  schedule:
+    windows:
+      - {daysOfWeek: [mon-fri], hoursOfDay: ["19-6"]}
+    timezone: Europe/Zurich
+  killIfCommands: [idea, steam]
+  afterReclaim: Return
+  hostIsolation: Full
+  bootstrapSpec:
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta1
+    kind: K0sWorkerConfig
+    spec:
+      version: v1.37.2+k0s.0
+      # The host has /usr/local/bin/k0s. Or, instead: downloadURL: https://files.example.org/k0s
+      preInstalledK0s: true
+      files:
+        # Images from a bundle on the host. The clean-up deletes only the link.
+        - path: /etc/systemd/system/k0sworker.service.d/20-image-bundle.conf
+          permissions: "0644"
+          content: |
+            [Service]
+            ExecStartPre=/bin/ls -L /opt/k0s/images.tar
+            ExecStartPre=/bin/mkdir -p /var/lib/k0s/images
+            ExecStartPre=/bin/ln -sf /opt/k0s/images.tar /var/lib/k0s/images/5spot-bundle.tar
+        # All other images from a mirror. Before k0s 1.36: version 2, "io.containerd.grpc.v1.cri".
+        - path: /etc/k0s/containerd.d/mirror.toml
+          permissions: "0644"
+          content: |
+            version = 3
+            [plugins."io.containerd.cri.v1.images".registry]
+            config_path = "/etc/k0s/containerd.d/mirror"
+        - path: /etc/k0s/containerd.d/mirror/_default/hosts.toml
+          permissions: "0644"
+          content: |
+            [host."https://mirror.example.org"]
+            capabilities = ["pull", "resolve"]
+  infrastructureSpec:
+    apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+    kind: RemoteMachine
+    spec:
+      address: 192.0.2.24
+      port: 22
+      user: root
+      sshKeyRef:
+        name: ws-offline-ssh

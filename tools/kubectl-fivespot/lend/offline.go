@@ -1,0 +1,138 @@
+package lend
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
+)
+
+// Files that k0smotron writes for Sources. The clean-up removes them.
+const (
+	bundleFile  = "/etc/systemd/system/k0sworker.service.d/20-image-bundle.conf"
+	mirrorFile  = "/etc/k0s/containerd.d/mirror.toml"
+	mirrorHosts = "/etc/k0s/containerd.d/mirror"
+)
+
+// Sources are where a host gets k0s and images, instead of the Internet. The texts are as typed.
+type Sources struct {
+	Preinstalled        bool
+	URL, Bundle, Mirror string
+}
+
+// Use writes sources into spec.bootstrapSpec, in which they replace those of the model.
+func (m Model) Use(s Sources) error {
+	switch {
+	case s == Sources{}:
+		return nil
+	case m.Field("bootstrapSpec.kind") != "K0sWorkerConfig":
+		return fmt.Errorf("%s has no K0sWorkerConfig; leave out the flags for k0s and images, or choose another model with --like", m.GetName())
+	case s.Preinstalled && s.URL != "":
+		return errors.New("--k0s-preinstalled cannot be combined with --k0s-url; give one of them")
+	}
+	return cmp.Or(m.useK0s(s), m.useBundle(s.Bundle), m.useMirror(s.Mirror))
+}
+
+func (m Model) useK0s(s Sources) error {
+	const preinstalled, download = "bootstrapSpec.spec.preInstalledK0s", "bootstrapSpec.spec.downloadURL"
+	if s.Preinstalled {
+		m.remove(download)
+		return m.Set(map[string]any{preinstalled: true})
+	}
+	if s.URL == "" {
+		return nil
+	}
+	address, err := plainURL("--k0s-url", s.URL, "https://files.example.org/k0s")
+	if err != nil {
+		return err
+	}
+	m.remove(preinstalled)
+	return m.Set(map[string]any{download: address.String()})
+}
+
+// plainURL returns a URL that means the same to a shell, because k0smotron writes it into a command
+// of root without quotes. Its errors do not repeat the URL, which may have a password.
+func plainURL(flag, typed, example string) (*url.URL, error) {
+	text := inventory.Clean(typed)
+	address, err := url.Parse(text)
+	switch {
+	case len(text) > 2000 || err != nil || address.Hostname() == "" || address.Scheme != "https" && address.Scheme != "http":
+		return nil, fmt.Errorf("%s is no URL of up to 2000 characters that begins with https:// or http://; give one like %s", flag, example)
+	case address.User != nil:
+		return nil, fmt.Errorf("%s has a login, which every host and k0smotron's log would get; give a URL that needs none", flag)
+	case !regexp.MustCompile(`^[\w.:/@%+=,~-]+$`).MatchString(text):
+		return nil, fmt.Errorf("%s has a space, a query or shell syntax; give a URL of letters, digits and .:/@%%+=,~_- like %s", flag, example)
+	}
+	address.Host = strings.ToLower(address.Host)
+	return address, nil
+}
+
+// useBundle links the bundle into the data directory when k0s starts. k0s reset deletes only the link.
+func (m Model) useBundle(typed string) error {
+	if typed == "" {
+		return nil
+	}
+	bundle := path.Clean(inventory.Clean(typed))
+	switch {
+	case len(bundle) > 1000 || !regexp.MustCompile(`^/[\w.+/-]+$`).MatchString(bundle):
+		return fmt.Errorf("--image-bundle %.80q: give the absolute path of one file on the host, of letters, digits and ._+-, like /opt/k0s/images.tar", bundle)
+	case regexp.MustCompile(`^/(home|root|run|media|mnt|tmp|var/tmp|var/lib/k0s)(/|$)`).MatchString(bundle):
+		return fmt.Errorf("--image-bundle %.80q is in a directory that is hidden from k0s or is emptied; move it, for example to /opt/k0s", bundle)
+	case strings.Contains(m.bootstrap(), "--data-dir"):
+		return fmt.Errorf("--image-bundle needs the default data directory, and %s has --data-dir; add the bundle to a manifest for --like", m.GetName())
+	}
+	return m.setFile(bundleFile, fmt.Sprintf(`[Service]
+ExecStartPre=/bin/ls -L %s
+ExecStartPre=/bin/mkdir -p /var/lib/k0s/images
+ExecStartPre=/bin/ln -sf %[1]s /var/lib/k0s/images/5spot-bundle.tar
+`, bundle))
+}
+
+// useMirror makes containerd ask the mirror first, for all registries. From 1.36, k0s has
+// containerd 2, and exits if it finds the earlier format.
+func (m Model) useMirror(typed string) error {
+	if typed == "" {
+		return nil
+	}
+	mirror, err := plainURL("--registry-mirror", typed, "https://mirror.example.org")
+	if err != nil {
+		return err
+	}
+	k0s, err := version.ParseGeneric(m.Field("bootstrapSpec.spec.version"))
+	if err != nil {
+		return errors.New("--registry-mirror depends on the version of k0s, which is unknown; give --k0s-version")
+	}
+	format, plugin := 3, "io.containerd.cri.v1.images"
+	if k0s.LessThan(version.MajorMinor(1, 36)) {
+		format, plugin = 2, "io.containerd.grpc.v1.cri"
+	}
+	hosts := fmt.Sprintf("[host.%q]\ncapabilities = [\"pull\", \"resolve\"]\n", strings.TrimRight(mirror.String(), "/"))
+	if strings.HasPrefix(mirror.Path, "/v2/") {
+		hosts += "override_path = true\n"
+	}
+	return cmp.Or(m.setFile(mirrorFile, fmt.Sprintf("version = %d\n[plugins.%q.registry]\nconfig_path = %q\n", format, plugin, mirrorHosts)),
+		m.setFile(mirrorHosts+"/_default/hosts.toml", hosts))
+}
+
+// setFile adds or replaces a file of the K0sWorkerConfig.
+func (m Model) setFile(name, content string) error {
+	const field = "bootstrapSpec.spec.files"
+	files, _, err := unstructured.NestedSlice(m.Object, inSpec(field)...)
+	if err != nil {
+		return fmt.Errorf("spec.%s of %s is no list; correct it", field, m.GetName())
+	}
+	files = slices.DeleteFunc(files, func(file any) bool {
+		fields, _ := file.(map[string]any)
+		return fields["path"] == name
+	})
+	return m.Set(map[string]any{field: append(files, map[string]any{"path": name, "permissions": "0644", "content": content})})
+}
