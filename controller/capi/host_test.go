@@ -40,7 +40,7 @@ func TestBootstrap_RunsTheJoinCommandFirst(t *testing.T) {
 		bootstrap, err := Bootstrap(sm)
 		require.NoError(t, err)
 		spec := bootstrap.Object["spec"].(map[string]any)
-		require.Equal(t, []any{hostscripts.JoinCommand, "mine"}, spec[field])
+		require.Equal(t, []any{hostscripts.JoinCommand, "mine", hostscripts.DownloadCommand}, spec[field])
 		files := spec["files"].([]any)
 		require.Equal(t, map[string]any{"path": "/var/lib/k0s/images/a.tar", "content": "x"}, files[0])
 		require.Equal(t, map[string]any{"path": "/run/5spot-join/data", "permissions": "0700", "content": `machine ws-1
@@ -53,6 +53,7 @@ uploaded /etc/haproxy/certs/server.key
 uploaded /var/lib/k0s/images/a.tar
 created /usr/local/bin/k0s
 program /usr/local/bin/k0s
+download https://get.k0s.sh
 k0s-directory /var/lib/k0s
 port 10250
 priority idle
@@ -140,9 +141,9 @@ func TestTemplateHash_ExcludesHostScripts(t *testing.T) {
 }
 
 func TestBootstrap_KeepsFieldsOfInvalidType(t *testing.T) {
-	bootstrap, err := Bootstrap(lent(t, "v1beta2", `{"args":true,"files":"x","preK0sCommands":7}`, remoteMachine))
+	bootstrap, err := Bootstrap(lent(t, "v1beta2", `{"args":true,"files":"x","preK0sCommands":7,"postK0sCommands":8}`, remoteMachine))
 	require.NoError(t, err)
-	require.Equal(t, map[string]any{"args": true, "files": "x", "preK0sCommands": int64(7)}, bootstrap.Object["spec"])
+	require.Equal(t, map[string]any{"args": true, "files": "x", "preK0sCommands": int64(7), "postK0sCommands": int64(8)}, bootstrap.Object["spec"])
 }
 
 func TestSSHAddress(t *testing.T) {

@@ -92,5 +92,5 @@ func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstru
 // created.
 func waitingToCreate(address string) string {
 	return fmt.Sprintf("Host %s does not answer over SSH. The machine joins within two minutes after it does. "+
-		"If the address is wrong, correct it in spec.infrastructureSpec", address)
+		"If the address is wrong, correct it in spec.infrastructureSpec. If the host is on, a firewall may block the controller: on the host, see `sudo nft list ruleset`", address)
 }

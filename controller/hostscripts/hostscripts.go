@@ -18,6 +18,23 @@ const (
 	StatusUnchecked   = 77
 )
 
+// Exit statuses of DownloadCommand and StartedCommand.
+const (
+	StatusNoDownload  = 80
+	StatusK0sExits    = 81
+	StatusCgroupV1    = 82
+	StatusNoAPIServer = 83
+)
+
+// Commands that find out why a join fails. They run from the record of the host, because the guard
+// removes the uploaded files when k0s starts.
+const (
+	// DownloadCommand is the last command before k0s is downloaded.
+	DownloadCommand = "sh /var/lib/5spot-host/start.sh download"
+	// StartedCommand is the last command after k0s is started.
+	StartedCommand = "sh /var/lib/5spot-host/start.sh k0s"
+)
+
 // JoinCommand decides whether the machine may join, and prepares it. It is the first command that
 // runs after JoinFiles are written.
 const JoinCommand = "sh " + directory + "/join.sh"
@@ -65,6 +82,8 @@ type Join struct {
 	ExternalRuntime bool
 	// Program is the path of k0s.
 	Program string
+	// Download is the URL from which k0smotron downloads k0s, or empty.
+	Download string
 	// Directories are those that k0s reset deletes, the data directory first. The host refuses to join
 	// if they have foreign files.
 	Directories []string
@@ -82,7 +101,7 @@ func JoinFiles(join Join) []File {
 	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
 	files := []File{{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode}}
-	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "prepare.sh", "join.sh"} {
+	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "prepare.sh", "start.sh", "join.sh"} {
 		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
 	return append(files, File{Path: directory + "/data", Content: data(join, config), Permissions: mode})
@@ -110,6 +129,7 @@ func data(join Join, config reclaim.Config) string {
 	write("reserve", join.MemoryReserve)
 	write("isolation", join.Isolation)
 	write("program", join.Program)
+	write("download", join.Download)
 	write("k0s-directory", join.Directories...)
 	write("port", join.KubeletPort)
 	if join.ExternalRuntime {
@@ -131,7 +151,8 @@ func data(join Join, config reclaim.Config) string {
 func CleanUpCommands(machine string) []string {
 	// The token is still there if an upload has failed, so that JoinCommand has not run.
 	const rest = `clean_up
-if ! read_unit && [ ! -d "$record" ]; then rm -rf "$root/etc/k0s.token" "$root` + directory + `"; fi`
+if ! read_unit && [ ! -d "$record" ]; then rm -rf "$root/etc/k0s.token" "$root` + directory + `"; fi
+rm -f "$root` + directory + `-failed"`
 	return []string{"sh -c 'machine=$1 root=${2-}\n" + cleanUpCode() + rest + "' 5spot-clean-up " + machine}
 }
 

@@ -5,6 +5,7 @@
 #   75  a program of spec.killIfCommands runs
 #   76  /etc/5spot/keep exists
 #   77  the host could not be checked or prepared, or runs on battery
+#   80 to 83  an attempt has just failed; see start.sh
 # Usage: join.sh [ROOT]. ROOT replaces / in tests. The file "data" in the same directory has one
 # value per line, after a key.
 # shellcheck source-path=SCRIPTDIR
@@ -174,6 +175,17 @@ check_programs() {
   done
 }
 
+# repeat_failure exits with the status of a recent failure in start.sh. k0smotron tries again at
+# once, and each attempt would download k0s.
+repeat_failure() {
+  { read -r status failed_at <"$root/run/5spot-join-failed"; } 2>/dev/null || return 0
+  age=$(($(date +%s) - failed_at))
+  if [ $age -ge 0 ] && [ $age -lt 90 ]; then
+    exit "$status"
+  fi
+  rm -f "$root/run/5spot-join-failed"
+}
+
 if [ "${2-}" = check-programs ]; then
   check_programs
   exit
@@ -193,6 +205,7 @@ machine=$(values machine)
 if [ -z "$machine" ]; then
   refuse $UNCHECKED "$here/data cannot be read"
 fi
+repeat_failure
 reset_left_over
 if [ -e "$root/etc/5spot/keep" ]; then
   refuse $KEPT "/etc/5spot/keep exists; remove it to lend the machine again"

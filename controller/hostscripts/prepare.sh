@@ -146,11 +146,11 @@ write_record() {
   rm -rf "$record"
   mkdir -p "$record" || return 1
   chmod 700 "$record" || return 1
-  for script in clean files network units guard protect; do
+  for script in clean files network units guard protect start; do
     cp "$here/$script.sh" "$record" || return 1
   done
   {
-    grep -E '^(token|created|reserve|isolation|port) ' "$here/data"
+    grep -E '^(token|created|reserve|isolation|port|program|download) ' "$here/data"
     printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
     k0s_directories | sed 's/^/directory /'
   } >"$record/data"

@@ -82,10 +82,7 @@ func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool)
 	if strings.Contains(failureMessage, "failed to upload file") {
 		return HostNotWritable, true
 	}
-	_, after, _ := strings.Cut(failureMessage, "Process exited with status ")
-	digits := after[:len(after)-len(strings.TrimLeft(after, "0123456789"))]
-	status, _ := strconv.Atoi(digits) // 0 without digits
-	switch status {
+	switch exitStatus(failureMessage) {
 	case hostscripts.StatusProgramRuns:
 		return ProgramRuns, true
 	case hostscripts.StatusKept:
@@ -117,7 +114,7 @@ func SSHAddress(infrastructure *unstructured.Unstructured) (host string, port in
 	return host, int(cmp.Or(number, defaultSSHPort)), ok
 }
 
-// addJoinCommand adds the files of the host check after the user's files, its command before
+// addJoinCommand adds the files of the host check after the user's files, its commands around
 // the user's commands, and the kubelet's flags.
 func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
 	spec := bootstrap.Object["spec"].(map[string]any)
@@ -127,15 +124,18 @@ func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstr
 	for _, file := range hostscripts.JoinFiles(join) {
 		files = append(files, map[string]any{"path": file.Path, "content": file.Content, "permissions": file.Permissions})
 	}
-	commands := "preK0sCommands"
+	before, after := "preK0sCommands", "postK0sCommands"
 	if bootstrap.GroupVersionKind().Version == "v1beta1" {
-		commands = "preStartCommands"
+		before, after = "preStartCommands", "postStartCommands"
 	}
 	if users, ok := listOf(spec, "files"); ok {
 		spec["files"] = slices.Concat(users, files)
 	}
-	if users, ok := listOf(spec, commands); ok {
-		spec[commands] = slices.Concat([]any{hostscripts.JoinCommand}, users)
+	if users, ok := listOf(spec, before); ok {
+		spec[before] = slices.Concat([]any{hostscripts.JoinCommand}, users, []any{hostscripts.DownloadCommand})
+	}
+	if users, ok := listOf(spec, after); ok {
+		spec[after] = slices.Concat(users, []any{hostscripts.StartedCommand})
 	}
 }
 

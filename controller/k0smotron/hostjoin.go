@@ -33,6 +33,7 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 		MemoryReserve:  sm.Spec.MemoryReserve,
 		Isolation:      string(sm.Spec.HostIsolation),
 		Program:        fileIn(bootstrap["k0sInstallDir"], "/usr/local/bin", "k0s"),
+		Download:       downloadOf(bootstrap),
 		KubeletPort:    cmp.Or(option(flags, "--port", `[0-9]+`), "10250"),
 	}
 	arguments := fmt.Sprintln(others...)
@@ -47,6 +48,15 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 		join.Created = []string{join.Program}
 	}
 	return join
+}
+
+// downloadOf returns the URL from which k0smotron's curl downloads k0s, unless the shell computes it.
+func downloadOf(bootstrap map[string]any) string {
+	if bootstrap["preInstalledK0s"] == true {
+		return ""
+	}
+	given, _ := bootstrap["downloadURL"].(string)
+	return regexp.MustCompile(`^https?://[\w.:/@%+=,~?-]+$`).FindString(cmp.Or(given, "https://get.k0s.sh"))
 }
 
 // option returns the last value of an option in arguments for a shell, if all of it matches a pattern.

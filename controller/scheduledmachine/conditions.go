@@ -109,7 +109,7 @@ func (s *scope) machineReady() verdict {
 		return no(v1alpha1.ReasonWaitingForBootstrap, cmp.Or(why, "Waiting for the bootstrap provider to create the bootstrap data"))
 	}
 	if ready, why := capi.InfrastructureReady(s.machine); !ready {
-		return no(v1alpha1.ReasonWaitingForInfrastructure, cmp.Or(why, "Waiting for the infrastructure provider to set up the host"))
+		return no(v1alpha1.ReasonWaitingForInfrastructure, cmp.Or(s.joinFailure, why, "Waiting for the infrastructure provider to set up the host"))
 	}
 	switch reachable := s.condition(v1alpha1.ConditionChildClusterReachable); {
 	case s.identity.Mismatch != "":
@@ -119,7 +119,7 @@ func (s *scope) machineReady() verdict {
 	case s.nodeGone:
 		return no(v1alpha1.ReasonNodeGone, "The Node had registered, and no longer exists in the child cluster")
 	case s.node == nil:
-		return no(v1alpha1.ReasonWaitingForNode, "Waiting for the Node to join its cluster")
+		return no(v1alpha1.ReasonWaitingForNode, "Waiting for the Node to join its cluster. If that lasts, on the host: journalctl -u k0sworker")
 	case !s.node.Ready:
 		message := "The Node is not Ready; check that the host is on, and `kubectl describe node` in the child cluster"
 		if s.node.Message != "" {

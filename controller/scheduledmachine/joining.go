@@ -28,6 +28,33 @@ const (
 	setupCheckInterval = 5 * time.Second
 )
 
+// followCorrection deletes a Machine that has never had a Node if the spec of its join has changed,
+// so that it is created again. A Node that Cluster API has not mapped yet counts, too.
+func (r *Reconciler) followCorrection(ctx context.Context, s *scope) (wait, error) {
+	made, known := s.machine.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	if !known || made == k0smotron.JoinSpec(s.sm) || !k0smotron.GetsJoinCheck(s.sm) ||
+		!mayJoin(s.condition(v1alpha1.ConditionTemplatesValid).reason) || !s.replaceable(ctx) || s.mayHaveNode(ctx) {
+		return wait{}, nil
+	}
+	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
+		return wait{until: away.until}, err
+	}
+	ctrl.LoggerFrom(ctx).Info("Creating the Machine again, because the spec has changed before its host has joined")
+	return wait{message: "The spec has changed, so the Machine is created again"}, capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID())
+}
+
+// mayHaveNode reports whether a Node of a Machine without a nodeRef may exist, as after a restore.
+// With useSystemHostname its name is unknown, so that is assumed of every host that is set up.
+func (s *scope) mayHaveNode(ctx context.Context) bool {
+	if k0smotron.KeepsHostname(s.sm, s.machine) {
+		provisioned, _ := capi.InfrastructureReady(s.machine)
+		id, _, _ := unstructured.NestedString(s.machine.Object, "spec", "providerID")
+		return provisioned || id != ""
+	}
+	node, err := s.child.Node(ctx, s.machine.GetName())
+	return node != nil || err != nil
+}
+
 // followJoin reads how the join goes, and frees its place in the join queue when it is over.
 func (r *Reconciler) followJoin(ctx context.Context, s *scope) (wait, error) {
 	if provisioned, _ := capi.InfrastructureReady(s.machine); provisioned {
@@ -60,6 +87,8 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope, object *uns
 	}
 	if reason, refused := k0smotron.JoinRefusal(failure); refused {
 		result.reason, result.message = v1alpha1.ReasonHostRefuses, refusalMessage(reason)
+	} else {
+		s.joinFailure = k0smotron.ExplainFailure(failure)
 	}
 	if !s.host.Answers || s.machineAge() > tokenLimit || k0smotron.JoinCheckOutdated(s.sm, s.machine) {
 		ctrl.LoggerFrom(ctx).Info("Creating the Machine again, because its host is given up, its join token expires, or spec.killIfCommands has changed")
@@ -75,7 +104,8 @@ func refusalMessage(reason k0smotron.JoinRefusalReason) string {
 	case k0smotron.KeptByOwner:
 		return "The owner has created /etc/5spot/keep on the host. The machine joins when that file is deleted"
 	case k0smotron.HostNotWritable:
-		return "The host cannot be checked: its file system is read-only, or the SSH user may not write to it. The machine joins when that is corrected"
+		return "The host cannot be checked: the SSH user may not write to it, or its file system is read-only. " +
+			"A user other than root needs useSudo in spec.infrastructureSpec.spec, and sudo without a password. Try: ssh USER@ADDRESS sudo -n true"
 	}
 	return "The host cannot be checked before it joins, is not suitable, or runs on battery. On the host, the cause is in: journalctl -t 5spot-join"
 }

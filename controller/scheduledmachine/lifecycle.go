@@ -30,7 +30,7 @@ func (r *Reconciler) lifecycle() map[state]row {
 			r.awaitCluster, awaitResume("no machine is created"), awaitBackoff, r.awaitTurn, r.createMachine,
 		}},
 		joining: {v1alpha1.PhasePending, "", []step{
-			awaitResume("its join is not retried"), cancelShutdown, r.followJoin, r.detectOutage, r.checkHealth,
+			awaitResume("its join is not retried"), cancelShutdown, r.followCorrection, r.followJoin, r.detectOutage, r.checkHealth,
 		}},
 		lent: {v1alpha1.PhaseActive, "", []step{
 			awaitResume("its Node is not changed"), cancelShutdown, r.applyTaints, r.yieldAddress, r.detectOutage, r.checkHealth, awaitAgent,

@@ -17,6 +17,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // deletionCheckInterval is the requeue interval while an object of the previous Machine is being
@@ -35,7 +36,9 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidSpec, Message: err.Error()}
 	}
 	machine := capi.Machine(s.sm, r.Version)
-	machine.SetAnnotations(labels.Merge(machine.GetAnnotations(), labels.Set{v1alpha1.AddressAnnotation: loginAddress(infrastructure)}))
+	machine.SetAnnotations(labels.Merge(machine.GetAnnotations(), labels.Set{
+		v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm),
+	}))
 	for _, object := range []*unstructured.Unstructured{bootstrap, infrastructure, machine} {
 		if obstacle, err := r.ensure(ctx, s, object); err != nil {
 			return wait{}, err

@@ -39,6 +39,8 @@ type scope struct {
 	host     hostprobe.Verdict // by probeHost
 	taintErr error             // by planTaints and applyTaints
 	drained  metrics.Drain     // by drain, when it ends
+	// joinFailure is the likely cause of a failed join, by handleFailedJoin.
+	joinFailure string
 	// confirmed are the types of the conditions that were passed to confirm.
 	confirmed []string
 	// finished reports whether the status must not be written any more.

@@ -68,12 +68,13 @@ func provision(t *testing.T, host sshhost.Host, version string) error {
 	t.Helper()
 	sm := testenv.ScheduledMachine("ws-1", "127.0.0.1", "idea", "'; touch /pwned; '", "$(touch /pwned)")
 	sm.Spec.BootstrapSpec.APIVersion = "bootstrap.cluster.x-k8s.io/" + version
+	sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"preInstalledK0s":true}`) // the node has no route to a download
 	bootstrap, err := capi.Bootstrap(sm)
 	require.NoError(t, err)
 	field := map[string]string{"v1beta1": "preStartCommands", "v1beta2": "preK0sCommands"}[version]
 	commands, _, err := unstructured.NestedStringSlice(bootstrap.Object, "spec", field)
 	require.NoError(t, err)
-	require.Equal(t, []string{hostscripts.JoinCommand}, commands)
+	require.Equal(t, []string{hostscripts.JoinCommand, hostscripts.DownloadCommand}, commands)
 	var files []sshhost.File
 	text, err := json.Marshal(bootstrap.Object["spec"].(map[string]any)["files"])
 	require.NoError(t, errors.Join(err, json.Unmarshal(text, &files)))

@@ -14,3 +14,5 @@ spec:
   args:
     - --labels=team=a
     - --kubelet-extra-args="$(cat /run/5spot-join/cgroup-flags) --system-reserved=memory=$(cat /run/5spot-join/reserved-memory)"
+  postStartCommands:
+    - sh /var/lib/5spot-host/start.sh k0s

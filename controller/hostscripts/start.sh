@@ -1,0 +1,77 @@
+#!/bin/sh
+# Finds out why a join fails. k0smotron reports only an exit status, and counts a k0s that exits at
+# its start as a success. A host that fails is cleaned.
+#   80  the server from which k0s is downloaded does not answer
+#   81  k0s exits
+#   82  k0s exits, and the host has cgroup v1
+#   83  the API server of the cluster does not answer
+# Usage: start.sh download|k0s [ROOT]. ROOT replaces / in tests.
+# shellcheck source-path=SCRIPTDIR
+NO_DOWNLOAD=80 K0S_EXITS=81 CGROUP_V1=82 NO_API_SERVER=83
+# Seconds in which k0s gets its credential or exits. After them, only the network is checked.
+START_LIMIT=15
+here=${0%/*} root=${2-}
+. "$here/clean.sh"
+machine=$(recorded machine)
+
+# fail STATUS TEXT stores the status, which join.sh repeats for a while.
+fail() {
+  { logger -t 5spot-join -- "The join has failed: $2"; } 2>/dev/null
+  printf '%s\n' "$2" >&2
+  clean_up
+  rm -rf "$root/run/5spot-join"
+  echo "$1 $(date +%s)" >"$root/run/5spot-join-failed"
+  exit "$1"
+}
+
+# is_unreachable URL reports whether curl gets no connection. Any answer counts, also a slow one.
+is_unreachable() {
+  seconds=$(system curl --silent --head --location --insecure --connect-timeout 10 --max-time 20 \
+    --output /dev/null --write-out '%{time_connect}' --url "$1")
+  case $?:$seconds in
+    28:*[1-9]*) return 1 ;;
+    [567]:* | 28:*) return 0 ;;
+  esac
+  return 1
+} </dev/null
+
+# check_download takes seconds where k0smotron's curl would try for a quarter of an hour. A host that
+# has k0s can join without the download.
+check_download() {
+  url=$(recorded download)
+  if [ -n "$url" ] && [ ! -x "$root$(recorded program)" ] && is_unreachable "$url"; then
+    fail $NO_DOWNLOAD "the server from which k0s is downloaded does not answer"
+  fi
+}
+
+has_credential() { [ -s "$data_dir/kubelet.conf" ]; }
+
+check_service() {
+  if ! system systemctl show --property=SubState k0sworker | grep -qE '=(auto-restart|failed)'; then
+    return
+  elif [ ! -e "$root/sys/fs/cgroup/cgroup.controllers" ] && ! grep -qs -e --ignore-pre-flight-checks "$unit"; then
+    fail $CGROUP_V1 "k0s exits, and this host has cgroup v1; see journalctl -u k0sworker"
+  fi
+  fail $K0S_EXITS "k0s exits; see journalctl -u k0sworker"
+}
+
+check_k0s() {
+  read_unit || return 0
+  server=$({ base64 -d <"$root$(recorded token)" | gunzip | sed -n 's/^ *server: *//p'; } 2>/dev/null)
+  for _ in $(seq $((START_LIMIT * 4))); do
+    if has_credential; then
+      return
+    fi
+    check_service
+    system sleep 0.25
+  done
+  if [ -n "$server" ] && is_unreachable "$server" && ! has_credential; then
+    fail $NO_API_SERVER "the API server $server does not answer"
+  fi
+}
+
+case $1 in
+  download) check_download ;;
+  k0s) check_k0s ;;
+esac
+exit 0

@@ -1,0 +1,73 @@
+package k0smotron
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/json"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+)
+
+// exitStatus returns the status of the command in a failure message, or 0.
+func exitStatus(failureMessage string) int {
+	_, after, _ := strings.Cut(failureMessage, "Process exited with status ")
+	status, _ := strconv.Atoi(after[:len(after)-len(strings.TrimLeft(after, "0123456789"))]) // 0 without digits
+	return status
+}
+
+// ExplainFailure returns the likely cause of a failed join and the next command, from the failure
+// message of its RemoteMachine. That message names neither the command nor its output. None of it is
+// copied, because it changes with each attempt.
+func ExplainFailure(failureMessage string) string {
+	const withoutInternet = "Without the Internet, set downloadURL or preInstalledK0s in spec.bootstrapSpec.spec"
+	switch status := exitStatus(failureMessage); status {
+	case hostscripts.StatusNoDownload:
+		return "k0s cannot be downloaded: the host does not reach the server. " + withoutInternet +
+			". On the host, try: curl -IL https://get.k0s.sh (or the downloadURL)"
+	case 6, 7, 18, 22, 28, 35, 56, 60: // of curl
+		return "k0s probably cannot be downloaded: a command ended with curl's status " + strconv.Itoa(status) +
+			". Correct downloadURL in spec.bootstrapSpec.spec. On the host, try: curl -fIL URL"
+	case 126, 127: // curl | sh succeeds without input, and `k0s install` is next
+		return "k0s is probably missing on the host: it could not be downloaded, or is not preinstalled. " + withoutInternet +
+			". On the host, try: k0s version; curl -fIL https://get.k0s.sh"
+	case hostscripts.StatusK0sExits:
+		return "k0s exits at its start. On the host, the cause is in: journalctl -u k0sworker"
+	case hostscripts.StatusCgroupV1:
+		return "k0s exits at its start, probably because the host has cgroup v1. Boot it with systemd.unified_cgroup_hierarchy=1, " +
+			"or add --ignore-pre-flight-checks to spec.bootstrapSpec.spec.args. On the host, see: journalctl -u k0sworker"
+	case hostscripts.StatusNoAPIServer:
+		return "The host does not reach the API server of its cluster, probably because of a firewall. Open that port. " +
+			"On the host, the address is in: journalctl -t 5spot-join"
+	case 0:
+		return explainLogin(failureMessage)
+	default:
+		return "A command of the join ended with status " + strconv.Itoa(status) +
+			". The log of k0smotron's infrastructure controller names it. On the host, see: journalctl -u k0sworker"
+	}
+}
+
+// explainLogin is ExplainFailure for a message without an exit status.
+func explainLogin(failureMessage string) string {
+	switch {
+	case strings.Contains(failureMessage, "unable to authenticate"), strings.Contains(failureMessage, "ssh key"):
+		return "k0smotron cannot log in to the host. Correct user or sshKeyRef in spec.infrastructureSpec.spec. Try: ssh -i KEY USER@ADDRESS true"
+	case strings.Contains(failureMessage, "failed to connect to host"):
+		return "k0smotron cannot connect to the host, probably because of a firewall. Open the SSH port for the management cluster. " +
+			"From there, try: ssh USER@ADDRESS true"
+	}
+	return "The join has failed. The cause is in the status of: kubectl get remotemachine NAME -o yaml"
+}
+
+// JoinSpec returns a hash of the fields that decide whether a host can be set up.
+func JoinSpec(sm *v1alpha1.ScheduledMachine) string {
+	spec := sm.Spec
+	data, _ := json.Marshal([]any{ // all of it was JSON
+		specOf(spec.BootstrapSpec), specOf(spec.InfrastructureSpec), spec.HostIsolation, spec.HostPriority, spec.MemoryReserve,
+	})
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:16])
+}
