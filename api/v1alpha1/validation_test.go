@@ -69,6 +69,9 @@ func (s server) acceptsGoodValues(t *testing.T) {
 		{"spec.machineTemplate", "{version: v1.37.2}"},
 		{"spec.machineTemplate", "{labels: {node.cluster.x-k8s.io/team: a, x-k8s.io/b: c}}"},
 		{"spec.nodeTaints", "[{key: my.kubernetes.io/x, effect: NoSchedule}]"},
+		{"spec.lendWhileLocked", "true"},
+		{"spec.wakeOnLAN", "{macAddress: '3c:52:82:0a:1b:2c', address: 192.0.2.255}"},
+		{"spec.wakeOnLAN", "{macAddress: 3C-52-82-0A-1B-2C, address: 10.0.0.1, port: 7}"},
 		{"spec.afterReclaim", "Hold"},
 		{"spec.returnAfter", "0s"},
 		{"spec.returnAfter", "168h"},
@@ -94,6 +97,8 @@ func (s server) refusesBadValues(t *testing.T) {
 		timeout  = "a timeout is a whole number with unit s, m or h, at most 24h, for example 5m"
 		group    = "for example infrastructure.cluster.x-k8s.io/v1beta1"
 		reserved = "spec.nodeTaints.key: the prefixes 5spot.finos.org/, kubernetes.io/, node.kubernetes.io/ and node-role.kubernetes.io/ are reserved; use your own, for example workload"
+		mac      = "spec.wakeOnLAN.macAddress: the address of one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c"
+		target   = "spec.wakeOnLAN.address: the IPv4 broadcast address of the host's subnet"
 		taintKey = "spec.nodeTaints.key: an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.', for example example.org/workload"
 		argument = "spec.killIfCommands: an entry with '/' or a space is searched for in every process's arguments and needs at least 3 characters, for example /opt/idea/"
 		oneLine  = "spec.killIfCommands: an entry is one line without NUL, for example java"
@@ -126,6 +131,16 @@ func (s server) refusesBadValues(t *testing.T) {
 		{change{"spec.nodeTaints", "[{key: x}]"}, "spec.nodeTaints[0].effect", "Required value"},
 		{change{"spec.nodeTaints", "[{effect: NoSchedule}]"}, "spec.nodeTaints[0].key", "Required value"},
 		{change{"spec.nodeTaints", list("{key: x, effect: NoSchedule}", 51)}, "spec.nodeTaints", "at most 50 items"},
+		{change{"spec.wakeOnLAN", "{macAddress: '3c:52:82:0a:1b', address: 192.0.2.255}"}, "spec.wakeOnLAN.macAddress", mac},
+		{change{"spec.wakeOnLAN", "{macAddress: 'ff:ff:ff:ff:ff:ff', address: 192.0.2.255}"}, "spec.wakeOnLAN.macAddress", mac},
+		{change{"spec.wakeOnLAN", "{macAddress: '00:00:00:00:00:00', address: 192.0.2.255}"}, "spec.wakeOnLAN.macAddress", mac},
+		{change{"spec.wakeOnLAN", "{macAddress: 3c-52-82-0a-1b-2c, address: example.org}"}, "spec.wakeOnLAN.address", target},
+		{change{"spec.wakeOnLAN", "{macAddress: 3c-52-82-0a-1b-2c, address: 169.254.1.255}"}, "spec.wakeOnLAN.address", target},
+		{change{"spec.wakeOnLAN", "{macAddress: 3c-52-82-0a-1b-2c, address: 224.0.0.1}"}, "spec.wakeOnLAN.address", target},
+		{change{"spec.wakeOnLAN", "{macAddress: 3c-52-82-0a-1b-2c, address: 255.255.255.255}"}, "spec.wakeOnLAN.address", target},
+		{change{"spec.wakeOnLAN", "{macAddress: 3c-52-82-0a-1b-2c, address: 0.0.0.0}"}, "spec.wakeOnLAN.address", target},
+		{change{"spec.wakeOnLAN", "{macAddress: 3c-52-82-0a-1b-2c, address: 192.0.2.256}"}, "spec.wakeOnLAN.address", target},
+		{change{"spec.wakeOnLAN", "{macAddress: 3c-52-82-0a-1b-2c, address: 192.0.2.255, port: 53}"}, "spec.wakeOnLAN.port", "Unsupported value"},
 		{change{"spec.clusterName", "''"}, "spec.clusterName", "at least 1 chars long"},
 		{change{"spec.clusterName", "-a"}, "spec.clusterName", "starting with a letter or digit, for example team-a"},
 		{change{"spec.clusterName", strings.Repeat("c", 64)}, "spec.clusterName", "63"},

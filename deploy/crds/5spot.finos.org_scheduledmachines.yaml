@@ -346,6 +346,12 @@ spec:
                 required:
                 - name
                 type: object
+              lendWhileLocked:
+                description: |-
+                  lendWhileLocked lets the host join although programs of killIfCommands run, while all its local
+                  sessions are locked and no user is logged in over the network. Unlocking, logging in or a new
+                  start of a listed program then reclaims the machine. Default: false.
+                type: boolean
               machineTemplate:
                 description: machineTemplate adds labels, annotations and a version
                   to the Cluster API Machine.
@@ -680,6 +686,45 @@ spec:
                   rule: has(self.name) || has(self.cron) || (has(self.windows) &&
                     size(self.windows) > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay)
                     && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)
+              wakeOnLAN:
+                description: |-
+                  wakeOnLAN has the controller wake a host that is due and does not answer over SSH. A host that
+                  is held out, is disabled, or has refused to join since the schedule opened is not woken.
+                properties:
+                  address:
+                    description: |-
+                      address is the IPv4 address to send the packet to: the broadcast address of the host's subnet,
+                      or a relay. Link-local and multicast addresses and 255.255.255.255 are refused, because no router
+                      forwards them.
+                    maxLength: 15
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.wakeOnLAN.address: the IPv4 broadcast address
+                        of the host''s subnet, or a relay, for example 192.0.2.255;
+                        not link-local, multicast or 255.255.255.255'
+                      rule: self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$')
+                        && !self.startsWith('169.254.')
+                  macAddress:
+                    description: macAddress is that of the host's wired network card,
+                      for example 3c:52:82:0a:1b:2c.
+                    maxLength: 17
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.wakeOnLAN.macAddress: the address of one network
+                        card, as ip link shows it, for example 3c:52:82:0a:1b:2c'
+                      rule: self.matches('^[0-9A-Fa-f][02468ACEace]([:-][0-9A-Fa-f]{2}){5}$')
+                        && !self.matches('^[0:-]*$')
+                  port:
+                    description: 'port is the UDP port, 7 or 9. Default: 9.'
+                    enum:
+                    - 7
+                    - 9
+                    format: int32
+                    type: integer
+                required:
+                - address
+                - macAddress
+                type: object
             required:
             - bootstrapSpec
             - clusterName
@@ -1274,6 +1319,31 @@ spec:
                     type: string
                 required:
                 - observedAt
+                type: object
+              wake:
+                description: wake is the record of spec.wakeOnLAN since the schedule
+                  opened.
+                properties:
+                  attempts:
+                    description: attempts counts the attempts since the host last
+                      answered.
+                    format: int32
+                    type: integer
+                  nextAt:
+                    description: nextAt is when the next packets are sent. It is absent
+                      while the host answers.
+                    format: date-time
+                    type: string
+                  refused:
+                    description: refused is true if the host has refused to join,
+                      and has not joined since. It is not woken.
+                    type: boolean
+                  woken:
+                    description: |-
+                      woken counts how often the host has answered after an attempt. Each time doubles the pause after
+                      it is switched off again.
+                    format: int32
+                    type: integer
                 type: object
             type: object
         required:
@@ -1612,6 +1682,12 @@ spec:
                 required:
                 - name
                 type: object
+              lendWhileLocked:
+                description: |-
+                  lendWhileLocked lets the host join although programs of killIfCommands run, while all its local
+                  sessions are locked and no user is logged in over the network. Unlocking, logging in or a new
+                  start of a listed program then reclaims the machine. Default: false.
+                type: boolean
               machineTemplate:
                 description: machineTemplate adds labels, annotations and a version
                   to the Cluster API Machine.
@@ -1946,6 +2022,45 @@ spec:
                   rule: has(self.name) || has(self.cron) || (has(self.windows) &&
                     size(self.windows) > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay)
                     && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)
+              wakeOnLAN:
+                description: |-
+                  wakeOnLAN has the controller wake a host that is due and does not answer over SSH. A host that
+                  is held out, is disabled, or has refused to join since the schedule opened is not woken.
+                properties:
+                  address:
+                    description: |-
+                      address is the IPv4 address to send the packet to: the broadcast address of the host's subnet,
+                      or a relay. Link-local and multicast addresses and 255.255.255.255 are refused, because no router
+                      forwards them.
+                    maxLength: 15
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.wakeOnLAN.address: the IPv4 broadcast address
+                        of the host''s subnet, or a relay, for example 192.0.2.255;
+                        not link-local, multicast or 255.255.255.255'
+                      rule: self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$')
+                        && !self.startsWith('169.254.')
+                  macAddress:
+                    description: macAddress is that of the host's wired network card,
+                      for example 3c:52:82:0a:1b:2c.
+                    maxLength: 17
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'spec.wakeOnLAN.macAddress: the address of one network
+                        card, as ip link shows it, for example 3c:52:82:0a:1b:2c'
+                      rule: self.matches('^[0-9A-Fa-f][02468ACEace]([:-][0-9A-Fa-f]{2}){5}$')
+                        && !self.matches('^[0:-]*$')
+                  port:
+                    description: 'port is the UDP port, 7 or 9. Default: 9.'
+                    enum:
+                    - 7
+                    - 9
+                    format: int32
+                    type: integer
+                required:
+                - address
+                - macAddress
+                type: object
             required:
             - bootstrapSpec
             - clusterName
@@ -2540,6 +2655,31 @@ spec:
                     type: string
                 required:
                 - observedAt
+                type: object
+              wake:
+                description: wake is the record of spec.wakeOnLAN since the schedule
+                  opened.
+                properties:
+                  attempts:
+                    description: attempts counts the attempts since the host last
+                      answered.
+                    format: int32
+                    type: integer
+                  nextAt:
+                    description: nextAt is when the next packets are sent. It is absent
+                      while the host answers.
+                    format: date-time
+                    type: string
+                  refused:
+                    description: refused is true if the host has refused to join,
+                      and has not joined since. It is not woken.
+                    type: boolean
+                  woken:
+                    description: |-
+                      woken counts how often the host has answered after an attempt. Each time doubles the pause after
+                      it is switched off again.
+                    format: int32
+                    type: integer
                 type: object
             type: object
         required:

@@ -1,0 +1,47 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// ConditionWakeFailed, present while true: the host has not answered after three attempts of
+// spec.wakeOnLAN. The message names what to check.
+const ConditionWakeFailed = "WakeFailed"
+
+// ReasonHostStaysSilent is the reason of the condition WakeFailed.
+const ReasonHostStaysSilent = "HostStaysSilent"
+
+// WakeOnLAN is the network card to wake, and where the packet for it is sent.
+type WakeOnLAN struct {
+	// macAddress is that of the host's wired network card, for example 3c:52:82:0a:1b:2c.
+	// +required
+	// +kubebuilder:validation:MaxLength=17
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9A-Fa-f][02468ACEace]([:-][0-9A-Fa-f]{2}){5}$') && !self.matches('^[0:-]*$')",message="spec.wakeOnLAN.macAddress: the address of one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c"
+	MACAddress string `json:"macAddress"`
+	// address is the IPv4 address to send the packet to: the broadcast address of the host's subnet,
+	// or a relay. Link-local and multicast addresses and 255.255.255.255 are refused, because no router
+	// forwards them.
+	// +required
+	// +kubebuilder:validation:MaxLength=15
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$') && !self.startsWith('169.254.')",message="spec.wakeOnLAN.address: the IPv4 broadcast address of the host's subnet, or a relay, for example 192.0.2.255; not link-local, multicast or 255.255.255.255"
+	Address string `json:"address"`
+	// port is the UDP port, 7 or 9. Default: 9.
+	// +optional
+	// +kubebuilder:validation:Enum=7;9
+	Port int32 `json:"port,omitempty"`
+}
+
+// WakeStatus is what decides when a host is woken.
+type WakeStatus struct {
+	// nextAt is when the next packets are sent. It is absent while the host answers.
+	// +optional
+	NextAt *metav1.Time `json:"nextAt,omitempty"`
+	// attempts counts the attempts since the host last answered.
+	// +optional
+	Attempts int32 `json:"attempts,omitempty"`
+	// woken counts how often the host has answered after an attempt. Each time doubles the pause after
+	// it is switched off again.
+	// +optional
+	Woken int32 `json:"woken,omitempty"`
+	// refused is true if the host has refused to join, and has not joined since. It is not woken.
+	// +optional
+	Refused bool `json:"refused,omitempty"`
+}
