@@ -63,6 +63,8 @@ var scripts embed.FS
 type Join struct {
 	Machine        string
 	KillIfCommands []string
+	// LendWhileLocked is spec.lendWhileLocked.
+	LendWhileLocked bool
 	// Token is the path of the join token.
 	Token string
 	// Files are the user's files. They survive the reset of an earlier Machine's k0s.
@@ -101,7 +103,7 @@ func JoinFiles(join Join) []File {
 	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
 	files := []File{{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode}}
-	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "prepare.sh", "start.sh", "join.sh"} {
+	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
 		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
 	return append(files, File{Path: directory + "/data", Content: data(join, config), Permissions: mode})
@@ -134,6 +136,9 @@ func data(join Join, config reclaim.Config) string {
 	write("port", join.KubeletPort)
 	if join.ExternalRuntime {
 		write("runtime", "external")
+	}
+	if join.LendWhileLocked {
+		write("desk", "lend-while-locked")
 	}
 	if join.Idle {
 		write("priority", "idle")

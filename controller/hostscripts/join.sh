@@ -2,7 +2,7 @@
 # Checks on the workstation whether it may join its cluster now, and prepares it if so. k0smotron runs
 # this script before it installs k0s. If the exit status is not 0, the machine does not join, and
 # k0smotron tries again later.
-#   75  a program of spec.killIfCommands runs
+#   75  a program of spec.killIfCommands runs, and the desk is not free
 #   76  /etc/5spot/keep exists
 #   77  the host could not be checked or prepared, or runs on battery
 #   80 to 83  an attempt has just failed; see start.sh
@@ -195,6 +195,7 @@ fi
 . "$here/units.sh"
 . "$here/isolation.sh"
 . "$here/prepare.sh"
+. "$here/desk.sh"
 trap withdraw EXIT
 for tool in sed tr readlink timeout awk grep xargs find; do
   if ! command -v $tool >/dev/null; then
@@ -215,11 +216,14 @@ elif [ ! -r "$root/proc/1/comm" ]; then
   refuse $UNCHECKED "the processes in /proc cannot be read"
 fi
 # The check runs in its own process, because reading the arguments of a process can block.
-timeout -s KILL 60 sh "$0" "$root" check-programs </dev/null
+desk_is_free || timeout -s KILL 60 sh "$0" "$root" check-programs </dev/null
 status=$?
 case $status in
   0) ;;
-  "$PROGRAM_RUNS") exit $status ;;
+  "$PROGRAM_RUNS")
+    explain_desk
+    exit $status
+    ;;
   *) refuse $UNCHECKED "the check for programs of killIfCommands failed with status $status" ;;
 esac
 prepare_host

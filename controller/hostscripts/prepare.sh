@@ -150,7 +150,7 @@ write_record() {
     cp "$here/$script.sh" "$record" || return 1
   done
   {
-    grep -E '^(token|created|reserve|isolation|port|program|download) ' "$here/data"
+    grep -E '^(token|created|reserve|isolation|login|port|program|download) ' "$here/data"
     printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
     k0s_directories | sed 's/^/directory /'
   } >"$record/data"

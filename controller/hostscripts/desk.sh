@@ -1,0 +1,53 @@
+# shellcheck shell=sh disable=SC2154
+# The functions of join.sh for spec.lendWhileLocked. Package desk of the agent has the same rules.
+
+# sessions prints the properties of the sessions of logind, each after an empty line.
+sessions() {
+  listed=$(system loginctl list-sessions --no-legend) || return 1
+  for id in $(printf '%s\n' "$listed" | awk '{ print $1 }'); do
+    echo
+    system loginctl show-session "$id" -p Name -p Class -p State -p Remote -p RemoteHost -p LockedHint -p Leader || return 1
+  done
+} </dev/null 2>/dev/null
+
+# desk_obstacle prints why the desk is not free, or nothing. It adds the login of k0smotron, in which
+# this script runs, to the data, so that the agent does not take the clean-up for the owner's login.
+desk_obstacle() {
+  if ! all=$(sessions); then
+    echo "logind does not answer"
+    return
+  fi
+  ancestors
+  printf '%s\n' "$all" | awk -v ancestors="$started_by" -v data="$here/data" '
+    $0 == "" { n++ }
+    { equals = index($0, "="); s[n, substr($0, 1, equals - 1)] = substr($0, equals + 1) }
+    END {
+      for (i = 1; i <= n; i++) {
+        if (s[i, "Class"] !~ /^user/ || s[i, "State"] == "closing") continue
+        if (s[i, "Remote"] != "yes" && s[i, "RemoteHost"] == "") {
+          seated[s[i, "Name"]]
+          if (s[i, "LockedHint"] == "yes") locked++; else unlocked++
+        } else if (index(ancestors, " " s[i, "Leader"] " ")) {
+          user = s[i, "Name"]; host = s[i, "RemoteHost"]
+          print "login " user " " host >>data
+        } else remote[i]
+      }
+      for (i in remote) if (s[i, "Name"] != user || (user in seated) && s[i, "RemoteHost"] != host) others++
+      if (unlocked) print "a session is unlocked, or its screen locker does not set LockedHint"
+      else if (others) print "a user is logged in over the network"
+      else if (!locked) print "logind has no session of a user"
+    }' || echo "the sessions cannot be read"
+}
+
+# desk_is_free reports whether listed programs are tolerated. Otherwise it sets obstacle.
+desk_is_free() {
+  obstacle=''
+  [ -n "$(values desk)" ] && obstacle=$(desk_obstacle) && [ -z "$obstacle" ]
+}
+
+# explain_desk writes to the journal only, because the log of k0smotron would be a history of locks.
+explain_desk() {
+  if [ -n "$obstacle" ]; then
+    say "spec.lendWhileLocked does not apply: $obstacle" 2>/dev/null
+  fi
+}

@@ -1,0 +1,75 @@
+package hostscripts
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/test/framework/table"
+)
+
+// withIDE returns a host on which idea runs, with the sessions of a row of desk.tsv. The session of
+// k0smotron has this process as its leader.
+func withIDE(t *testing.T, path, sessions string) host {
+	h := newHost(t, path)
+	h.runs(t, "idea", "idea")
+	h.program(t, "logger", `echo "$*" >>journal`)
+	h.program(t, "loginctl", `if [ "$1" = list-sessions ]; then ls sessions; else cat "sessions/$2"; fi`)
+	yes := map[bool]string{true: "yes", false: "no"}
+	for i, text := range strings.Split(strings.TrimSuffix("deploy user from=10.0.0.1,"+sessions, ","), ",") {
+		words := strings.Fields(text)
+		_, from, remote := strings.Cut(text, "from=")
+		state := map[bool]string{true: "closing", false: "active"}[slices.Contains(words, "closing")]
+		h.write(t, fmt.Sprint("sessions/", i), fmt.Sprintf("Name=%s\nRemote=%s\nRemoteHost=%s\nLeader=%d\nClass=%s\nState=%s\nLockedHint=%s\n",
+			words[0], yes[remote], from, os.Getpid()+i<<24, words[1], state, yes[slices.Contains(words, "locked")]))
+	}
+	return h
+}
+
+func lockedJoin() Join { return Join{KillIfCommands: []string{"idea"}, LendWhileLocked: true} }
+
+// The agent is tested with the same table.
+func TestJoin_DeskConformance(t *testing.T) {
+	t.Parallel()
+	rows, err := table.Read("../../testdata/conformance/desk.tsv")
+	require.NoError(t, err)
+	says := map[string]string{"unlocked": "a session is unlocked", "remote login": "logged in over the network", "no sessions": "no session"}
+	onEachShell(t, func(t *testing.T, path string) {
+		for _, row := range rows {
+			h := withIDE(t, path, row["sessions"])
+			status, output := h.joinAs(t, lockedJoin())
+			if row["state"] == "locked" {
+				require.Zero(t, status, "%s: %s", row["name"], output)
+				require.Contains(t, h.read(t, "var/lib/5spot-host/data"), "\nlogin deploy 10.0.0.1\n")
+				continue
+			}
+			require.Equal(t, StatusProgramRuns, status, "%s: %s", row["name"], output)
+			require.NotContains(t, output, says[row["state"]], "k0smotron would log it")
+			if !h.prefersApplets(t) {
+				require.Contains(t, h.read(t, "journal"), says[row["state"]], row["name"])
+			}
+		}
+	})
+}
+
+func TestJoin_LockedDeskNeedsTheFieldAndLogind(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		prepare func(*host, *Join)
+		status  int
+	}{
+		"without the field":      {func(_ *host, j *Join) { j.LendWhileLocked = false }, StatusProgramRuns},
+		"logind does not answer": {func(h *host, _ *Join) { h.program(t, "loginctl", "exit 1") }, StatusProgramRuns},
+		"the owner's file":       {func(h *host, _ *Join) { h.write(t, "etc/5spot/keep", "") }, StatusKept},
+		"no logind and no IDE":   {func(h *host, j *Join) { h.program(t, "loginctl", "exit 1"); j.KillIfCommands = []string{"java"} }, 0},
+	} {
+		h, join := withIDE(t, os.Getenv("PATH"), "ada user locked"), lockedJoin()
+		test.prepare(&h, &join)
+		status, output := h.joinAs(t, join)
+		require.Equal(t, test.status, status, "%s: %s", name, output)
+	}
+}
