@@ -96,7 +96,7 @@ func TestInstaller_ContinuesAfterBeingKilledAtAnyPoint(t *testing.T) {
 	}{
 		"install":   {newMachine, install(java), 11},
 		"upgrade":   {func(t *testing.T) *machine { m := installedMachine(t); m.program = "program 2"; return m }, install(steam), 9},
-		"uninstall": {installedMachine, uninstall, 8},
+		"uninstall": {installedMachine, uninstall, 9},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := 0

@@ -45,7 +45,8 @@ func (i *Installer) Uninstall(ctx context.Context) (Removal, error) {
 		return Removal{}, err
 	}
 	if record == nil {
-		return Removal{}, i.opts.Files.Tidy(RecordPath) // left by an installation that was killed before it changed anything
+		// Left by an installer that was killed before it changed anything.
+		return Removal{}, errors.Join(i.opts.Files.Tidy(RecordPath), i.opts.Files.Remove(serversPath))
 	}
 	r := Removal{Found: true}
 	manager := i.opts.Systemd
@@ -93,10 +94,10 @@ func (i *Installer) takeAway(record *Record, path string, r *Removal) func(conte
 
 func (r *Removal) leave(path, why string) { r.Left = append(r.Left, Left{path, why}) }
 
-// forget removes the record.
+// forget removes the record, and the file of an installer that was killed at its start.
 func (i *Installer) forget(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("removing %s: %w", RecordPath, err)
 	}
-	return i.opts.Files.Remove(RecordPath)
+	return errors.Join(i.opts.Files.Remove(serversPath), i.opts.Files.Remove(RecordPath))
 }

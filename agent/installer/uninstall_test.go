@@ -17,6 +17,7 @@ func TestUninstall_RestoresTheOriginalHost(t *testing.T) {
 	m := newMachine(t)
 	before := m.all()
 	require.NoError(t, m.install(java))
+	m.write(serversPath, "") // of an installer that was killed at its start
 	m.systemd.Jobs = nil
 	require.Equal(t, Removal{Found: true}, m.uninstall())
 	require.Equal(t, []string{"stop", "disable", "reload", "reset"}, m.systemd.Jobs)
@@ -53,7 +54,9 @@ func TestUninstall_RemovesNothingWithoutARecord(t *testing.T) {
 	m := newMachine(t)
 	m.write(ProgramPath, "mine")
 	m.write(hostfs.NewPath(RecordPath), "{") // of an installation that was ended before it began
+	m.write(serversPath, "")
 	require.Equal(t, Removal{}, m.uninstall())
+	require.NoFileExists(t, m.files.Path(serversPath))
 	require.Equal(t, "mine", m.text(ProgramPath))
 	require.NoFileExists(t, m.files.Path(hostfs.NewPath(RecordPath)))
 	require.Empty(t, m.systemd.Jobs)

@@ -167,6 +167,8 @@ restore_files() {
   if ! owner_has_k0s_controller; then
     recorded created | while IFS= read -r file; do remove_new "rm -f" "$file"; done
   fi
+  # An installer that is killed at its start leaves this, and no agent that could uninstall it.
+  rm -f "$root/var/lib/5spot-reclaim-agent/servers"
   restore_directories
   taken_by_reset "$record/kept" | copy_files "$record/kept" "$root"
   remove_new rmdir $SHARED_DIRECTORIES
