@@ -35,8 +35,12 @@ func newList(sm *v1alpha1.ScheduledMachine) (list, error) {
 	l.config = reclaim.ConfigFor(sm.Spec.KillIfCommands)
 	l.hash = l.config.Hash()
 	toml, err := l.config.Encode()
+	options := reclaim.ConfigSlowRenewal
+	if sm.Spec.LendWhileLocked {
+		options += "\n" + reclaim.ConfigLendWhileLocked
+	}
 	l.text = fmt.Sprintf(reclaim.ConfigHeader+"%s/%s. Change it there: an edit here is overwritten.\n%s\n%s",
-		sm.Namespace, sm.Name, reclaim.ConfigSlowRenewal, toml)
+		sm.Namespace, sm.Name, options, toml)
 	l.textHash = childcluster.HashText(l.text)
 	return l, err
 }

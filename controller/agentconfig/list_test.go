@@ -1,6 +1,7 @@
 package agentconfig
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,6 +10,19 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
+
+// Earlier agents refuse unknown keys, and have to report the same hash.
+func TestNewList_LendWhileLockedIsAComment(t *testing.T) {
+	sm := machineNamed("ws-1", "java")
+	plain, err := newList(sm)
+	require.NoError(t, err)
+	sm.Spec.LendWhileLocked = true
+	locked, err := newList(sm)
+	require.NoError(t, err)
+	require.Equal(t, plain.hash, locked.hash)
+	require.NotEqual(t, plain.textHash, locked.textHash)
+	require.Equal(t, plain.text, strings.Replace(locked.text, "# lend-while-locked: true\n", "", 1))
+}
 
 // A list is created again when the spec has changed, and deleted with its machine.
 func TestLists_AreKeptWhileTheSpecIsTheSame(t *testing.T) {

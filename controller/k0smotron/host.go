@@ -48,15 +48,19 @@ func CleanUpKillsPods(machine *unstructured.Unstructured) bool {
 	return err == nil && made
 }
 
-// JoinCheckOutdated reports whether spec.killIfCommands has changed since the Machine was created,
-// so that its host is checked for an outdated list.
+// JoinCheckOutdated reports whether spec.killIfCommands or spec.lendWhileLocked has changed since the
+// Machine was created, so that its host has an outdated check.
 func JoinCheckOutdated(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) bool {
 	made, known := machine.GetAnnotations()[v1alpha1.JoinCheckAnnotation]
 	return known && made != joinCheck(sm)
 }
 
 func joinCheck(sm *v1alpha1.ScheduledMachine) string {
-	return reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash()
+	hash := reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash()
+	if sm.Spec.LendWhileLocked {
+		return hash + "-lend-while-locked"
+	}
+	return hash
 }
 
 // JoinRefusalReason is why a host did not join.

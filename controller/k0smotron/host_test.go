@@ -67,3 +67,11 @@ func TestJoinOf_ReadsArgumentsOfK0s(t *testing.T) {
 		require.Equal(t, []any{test.directories, test.port, test.external}, []any{join.Directories, join.KubeletPort, join.ExternalRuntime})
 	}
 }
+
+func TestLendWhileLocked_ReachesTheHostAndOutdatesItsCheck(t *testing.T) {
+	sm := &v1alpha1.ScheduledMachine{Spec: v1alpha1.ScheduledMachineSpec{KillIfCommands: []string{"idea"}}}
+	before := joinCheck(sm)
+	sm.Spec.LendWhileLocked = true
+	require.NotEqual(t, before, joinCheck(sm))
+	require.True(t, joinOf(sm, map[string]any{}).LendWhileLocked)
+}

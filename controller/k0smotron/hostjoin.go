@@ -24,17 +24,18 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	remote := specOf(sm.Spec.InfrastructureSpec)
 	const ingress = "/etc/haproxy/certs/" // for a control plane behind an ingress
 	join := hostscripts.Join{
-		Machine:        sm.Name,
-		KillIfCommands: sm.Spec.KillIfCommands,
-		Token:          fileIn(bootstrap["workingDir"], "/etc", "k0s.token"),
-		Files:          pathsOf(bootstrap),
-		Uploaded:       []string{fileIn(remote["workingDir"], "/etc/k0smotron", "k0s_install.sh"), ingress + "ca.crt", ingress + "server.crt", ingress + "server.key"},
-		Idle:           sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
-		MemoryReserve:  sm.Spec.MemoryReserve,
-		Isolation:      string(sm.Spec.HostIsolation),
-		Program:        fileIn(bootstrap["k0sInstallDir"], "/usr/local/bin", "k0s"),
-		Download:       downloadOf(bootstrap),
-		KubeletPort:    cmp.Or(option(flags, "--port", `[0-9]+`), "10250"),
+		Machine:         sm.Name,
+		KillIfCommands:  sm.Spec.KillIfCommands,
+		LendWhileLocked: sm.Spec.LendWhileLocked,
+		Token:           fileIn(bootstrap["workingDir"], "/etc", "k0s.token"),
+		Files:           pathsOf(bootstrap),
+		Uploaded:        []string{fileIn(remote["workingDir"], "/etc/k0smotron", "k0s_install.sh"), ingress + "ca.crt", ingress + "server.crt", ingress + "server.key"},
+		Idle:            sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
+		MemoryReserve:   sm.Spec.MemoryReserve,
+		Isolation:       string(sm.Spec.HostIsolation),
+		Program:         fileIn(bootstrap["k0sInstallDir"], "/usr/local/bin", "k0s"),
+		Download:        downloadOf(bootstrap),
+		KubeletPort:     cmp.Or(option(flags, "--port", `[0-9]+`), "10250"),
 	}
 	arguments := fmt.Sprintln(others...)
 	join.ExternalRuntime, join.Directories = strings.Contains(arguments, "--cri-socket"), directoriesOf(arguments)
