@@ -100,7 +100,7 @@ test-unit: ## Run the tests that need neither root nor a control plane; Go cache
 
 .PHONY: test
 test: controlplane$(node) ## Run every test; the last line is the total
-	@hack/need.sh dash busybox
+	@hack/need.sh dash busybox dbus-daemon
 	@hack/test.sh
 
 .PHONY: month
