@@ -50,6 +50,7 @@ systemctl daemon-reload; systemctl start owner`)
 			s.awaitCleanHost()
 			require.Nil(s, s.node())
 			s.requireState(persistent, "")
+			s.shutDown(workstation, "shutdown while not lent")
 		}},
 	})
 }
@@ -116,8 +117,11 @@ func (s *environment) keepsTheOwnersMemory() {
 func (s *environment) staysAfterAReboot(workstation *vm.VM) {
 	s.lendAgain()
 	s.await("the agent is armed", s.armed)
+	s.applyShellPod("sleeper", "exec sleep infinity") // as process 1, it ignores SIGTERM
+	s.await("the pod runs", func() bool { return s.podStatus("sleeper").Phase == corev1.PodRunning })
 	before := s.node()
-	workstation.Reboot()
+	s.shutDown(workstation, "shutdown with a pod that sleeps")
+	workstation.Start()
 	s.await("the kubelet reports, and has started a pod", func() bool {
 		n := s.node()
 		require.NotNil(s, n)
@@ -125,6 +129,12 @@ func (s *environment) staysAfterAReboot(workstation *vm.VM) {
 	})
 	require.Equal(s, before.UID, s.node().UID)
 	s.requireIdle()
+}
+
+func (s *environment) shutDown(workstation *vm.VM, figure string) {
+	began := time.Now()
+	workstation.ShutDown()
+	s.figure(figure, began, time.Now())
 }
 
 // applyShellPod runs a script in a pod, with the programs of the host and its root in /host.

@@ -108,8 +108,8 @@ func (v *VM) CutPower() {
 	}
 }
 
-// Reboot shuts the workstation down in order and starts it again.
-func (v *VM) Reboot() {
+// ShutDown shuts the workstation down in order, as for a reboot.
+func (v *VM) ShutDown() {
 	v.t.Helper()
 	_, _ = v.Output("systemctl", "reboot") // may end the connection
 	select {
@@ -117,7 +117,6 @@ func (v *VM) Reboot() {
 	case <-time.After(timeout):
 		require.FailNow(v.t, "the workstation does not shut down")
 	}
-	v.Start()
 }
 
 // Output runs a command as root, and returns its standard output and error.
