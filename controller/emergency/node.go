@@ -12,8 +12,12 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
-// headStartLimit is the longest time by which a slow management cluster can delay the deletes of pods.
-const headStartLimit = 250 * time.Millisecond
+// A slow management cluster can delay the deletes of pods by headStartDelay for each removal that
+// has not reached its deletes, and by headStartLimit in all.
+const (
+	headStartDelay = 250 * time.Millisecond
+	headStartLimit = 2 * time.Second
+)
 
 // onChild reports whether there is a Node to remove and a connection to its cluster. If the cluster
 // is unreachable, package orphan removes the Node later.
@@ -39,12 +43,14 @@ func (r *Reconciler) handleNewNode(ctx context.Context, s *scope) {
 // fails. The returned function waits for both and can be called more than once.
 //
 // If the host's clean-up kills the pods, their deletes would only slow down the requests that start
-// it. They are then postponed until the function is called, at most for headStartLimit.
+// it. They are then postponed until the function is called, or the head start is over. If
+// several machines leave at once, so is the cordon: on a deleted Node it costs no write.
 func (r *Reconciler) startClearing(ctx context.Context, s *scope) (wait func() error) {
 	if !s.onChild() {
 		return func() error { return nil }
 	}
-	headStart, end := context.WithTimeout(ctx, headStartLimit)
+	removals := r.deleting.Load()
+	headStart, end := context.WithTimeout(ctx, min(time.Duration(removals)*headStartDelay, headStartLimit))
 	if s.recorded || s.node(ctx).UsesVolumes() || !r.hostKillsPods(ctx, s) {
 		end()
 	}
@@ -52,7 +58,12 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) (wait func() e
 	var cordonErr, podErr error
 	nodeDeleted := s.steps.NodeDeletedAt != nil
 	if !nodeDeleted {
-		group.Go(func() { cordonErr = r.cordon(ctx, s) })
+		group.Go(func() {
+			if removals > 1 {
+				<-headStart.Done()
+			}
+			cordonErr = r.cordon(ctx, s)
+		})
 	}
 	group.Go(func() { podErr = r.deletePods(ctx, s, nodeDeleted, headStart.Done()) })
 	return func() error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -21,7 +22,7 @@ func TestReclaim_PostponesPodDeletesOnlyIfTheHostKillsThePods(t *testing.T) {
 		write, want time.Duration
 	}{
 		"after record, Machine and RemoteMachine": {func(*fixture) {}, fast, 3 * fast},
-		"a slow management cluster":               {func(*fixture) {}, 5 * time.Second, headStartLimit},
+		"a slow management cluster":               {func(*fixture) {}, 5 * time.Second, headStartDelay},
 		"clean-up commands of the user":           {(*fixture).ownCleanUp, fast, 0},
 		"pods of a Job":                           {func(f *fixture) { f.podFinalizers = []string{"example.org/job"} }, fast, 0},
 		"volumes in use":                          {func(f *fixture) { f.node.Status.VolumesInUse = []corev1.UniqueVolumeName{"disk"} }, fast, 0},
@@ -44,6 +45,34 @@ func TestReclaim_PostponesPodDeletesOnlyIfTheHostKillsThePods(t *testing.T) {
 				f.reconcile(r)
 				require.Contains(t, strings.Join(f.writes, " "), "Pod")
 				require.Equal(t, c.want, firstPodWrite().Sub(began))
+			})
+		})
+	}
+}
+
+func TestReclaim_PostponesTheCordonOnlyBesideOtherRemovals(t *testing.T) {
+	const fast, slow = 10 * time.Millisecond, 5 * time.Second
+	for name, c := range map[string]struct {
+		others      int32
+		write, want time.Duration
+	}{
+		"alone":                           {0, slow, 0},
+		"after the deletes":               {99, fast, 3 * fast},
+		"a slow management cluster":       {1, slow, 2 * headStartDelay},
+		"a slow one that has many to end": {99, slow, headStartLimit},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, began := newFixture(t), time.Now()
+				r := f.reconciler()
+				r.Now = time.Now
+				r.deleting.Store(c.others)
+				r.Client = f.management.Writes(func(_ string, run func() error) error {
+					<-time.After(c.write)
+					return run()
+				})
+				f.reconcile(r)
+				require.Equal(t, c.want, r.memory.of(client.ObjectKeyFromObject(f.sm)).steps.CordonedAt.Sub(began))
 			})
 		})
 	}

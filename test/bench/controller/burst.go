@@ -26,7 +26,7 @@ func (f fleet) burst() report.Section {
 	requests := (after - before) / float64(len(ours))
 
 	f.OK(each(writers, bare, func(l lent) error { return errors.Join(f.env.Admin.Create(f.Ctx, machineOf(l)), f.register(l)) }))
-	peer, _ := f.burstRow("bare deletes of as many Nodes and Machines", bare, func(l lent) error {
+	peer, bareLast := f.burstRow("bare deletes of as many Nodes and Machines", bare, func(l lent) error {
 		return errors.Join(f.env.ChildAdmin.Delete(f.Ctx, nodeOf(l)), f.env.Admin.Delete(f.Ctx, machineOf(l)))
 	})
 	return report.Section{
@@ -36,7 +36,7 @@ func (f fleet) burst() report.Section {
 			"ScheduledMachine, with the same number of concurrent requests: %d. Requests are counted until the phase is Disabled. One more "+
 			"follows a minute later, which copies the hold to an annotation.", writers),
 		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "machines"},
-		Rows: []report.Row{row.Within("last ≤ 3 s", last <= 3*time.Second), peer, report.Row{
+		Rows: []report.Row{row.Within("last ≤ 4 × bare deletes", last <= 4*bareLast), peer, report.Row{
 			What:  "requests to the management API server for each removal",
 			Cells: []string{"", fmt.Sprintf("mean: %.1f requests; %.0f conflicts in all", requests, conflicts-conflictsBefore), "", "", fmt.Sprint(len(ours))},
 		}.Within("≤ 10", requests <= 10)},
