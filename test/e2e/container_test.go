@@ -27,7 +27,7 @@ func bootContainer(t testing.TB, ssh *systemdnode.SSH, binaries string, images .
 		Name:     "workstation",
 		CgroupV1: cgroupV1(),
 		SSH:      ssh,
-		Furnish:  func(root string) { furnish(t, root, images...) },
+		Furnish:  func(root string) { furnish(t, root, images...); furnishRealK0s(t, root, false) },
 		// runc needs both system calls, which systemd-nspawn forbids by default.
 		Args: []string{"--capability=all", "--system-call-filter=@keyring bpf", "--bind-ro=" + binaries + ":/opt/kubernetes"},
 	})

@@ -104,11 +104,14 @@ func (s *environment) startClusters() {
 		return s.env.Child.KubeconfigOf("system:node:"+nodeName, "system:nodes")
 	}}
 	l, err := testenv.Start(s.Context(), testenv.Options{
-		Workloads: true, Hosts: &stubk0smotron.Options{Host: func(string) stubk0smotron.Host { return host }},
+		K0smotron: realK0smotron, Workloads: true, Hosts: &stubk0smotron.Options{Host: func(string) stubk0smotron.Host { return host }},
 	})
 	require.NoError(s, err)
 	s.Cleanup(func() { require.NoError(s, l.Stop()) })
 	s.env = l
+	if realK0s != "" {
+		s.admitRealK0s()
+	}
 	require.NoError(s, l.Admin.Create(s.Context(), &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: testenv.Namespace, Name: sshKey}, Data: map[string][]byte{"value": s.ssh.Key},
 	}))
@@ -123,6 +126,9 @@ func (s *environment) lend(killIfCommands ...string) {
 func (s *environment) lendWith(change func(*v1alpha1.ScheduledMachineSpec)) {
 	s.Helper()
 	sm := testenv.ScheduledMachine(node, address)
+	if realK0s != "" {
+		useRealK0s(&sm.Spec)
+	}
 	change(&sm.Spec)
 	sm.Spec.AfterReclaim, sm.Spec.GracefulShutdownTimeout = v1alpha1.DisableSchedule, "0s"
 	sm.Spec.InfrastructureSpec.Spec.Raw = fmt.Appendf(nil, `{"address":%q,"port":%d,"sshKeyRef":{"name":%q}}`, address, s.ssh.Port, sshKey)
@@ -136,7 +142,11 @@ func (s *environment) startController(program string, kubeconfig []byte) {
 	s.Cleanup(func() {
 		p.End(syscall.SIGTERM)
 		if s.Failed() {
-			s.Logf("controller:\n%s\nstand-in of k0smotron:\n%s", p.Log(), standInLog)
+			log := standInLog.String()
+			if s.env.K0smotron != nil {
+				log = s.env.K0smotron.Log()
+			}
+			s.Logf("controller:\n%s\nk0smotron:\n%s", p.Log(), log)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"log"
 	"log/slog"
 	"testing"
 
@@ -16,6 +17,9 @@ var standInLog = &logbuffer.Buffer{}
 
 func TestMain(m *testing.M) {
 	testenv.ControllerMain()
+	if err := leaveTheNetwork(); err != nil {
+		log.Fatal(err)
+	}
 	ctrl.SetLogger(logr.FromSlogHandler(slog.NewTextHandler(standInLog, nil)))
 	m.Run()
 }

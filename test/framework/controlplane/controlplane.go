@@ -131,6 +131,7 @@ func (c *ControlPlane) environment(o Options, policy string) *envtest.Environmen
 		Set("audit-log-path", c.AuditLog)
 	if o.Workloads {
 		env.ControlPlane.GetAPIServer().Configure().Disable("disable-admission-plugins") // envtest's default for it is ServiceAccount
+		env.ControlPlane.GetAPIServer().Configure().Enable("enable-bootstrap-token-auth")
 	}
 	return env
 }

@@ -1,11 +1,15 @@
 package stubk0smotron
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"net/url"
+	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -13,10 +17,21 @@ import (
 // control plane and an infrastructure that are ready, and the Cluster. The kubeconfig must contain
 // the credential of an administrator inline.
 func CreateCluster(ctx context.Context, c client.Client, key types.NamespacedName, kubeconfig []byte) error {
+	config, err := clientcmd.RESTConfigFromKubeConfig(kubeconfig)
+	if err != nil {
+		return err
+	}
+	server, err := url.Parse(config.Host)
+	if err != nil {
+		return err
+	}
+	port, _ := strconv.ParseInt(cmp.Or(server.Port(), "443"), 10, 32) // url.Parse has checked it
 	infrastructure := named(key, infrastructureGroup, "RemoteCluster")
-	// The endpoint only has to be set: all clients use the kubeconfig.
-	infrastructure.Object["spec"] = map[string]any{"controlPlaneEndpoint": map[string]any{"host": "127.0.0.1", "port": int64(1)}}
+	infrastructure.Object["spec"] = map[string]any{"controlPlaneEndpoint": map[string]any{"host": server.Hostname(), "port": port}}
 	controlPlane := named(key, controlPlaneGroup, "K0smotronControlPlane")
+	// The real k0smotron must not start pods for it.
+	controlPlane.SetAnnotations(map[string]string{"cluster.x-k8s.io/paused": ""})
+	controlPlane.Object["spec"] = map[string]any{}
 	cluster := named(key, clusterGroup, "Cluster")
 	cluster.Object["spec"] = map[string]any{"infrastructureRef": referenceTo(infrastructure), "controlPlaneRef": referenceTo(controlPlane)}
 	return errors.Join(

@@ -40,6 +40,9 @@ const ControllerUser = "system:serviceaccount:5spot-system:5spot-controller"
 type Options struct {
 	// Hosts are the options of the workstations. If nil, there are only the two control planes.
 	Hosts *stubk0smotron.Options
+	// K0smotron is the path of the real program, which then replaces the stub. It requires Hosts and
+	// Workloads, and a network namespace without other users of port 9443.
+	K0smotron string
 	// Workloads makes the child cluster usable for real kubelets: DaemonSets get pods, which run as
 	// their ServiceAccount. This needs the binaries of `make controlplane-node`.
 	Workloads bool
@@ -52,6 +55,8 @@ type Environment struct {
 	Management, Child *controlplane.ControlPlane
 	// Admin and ChildAdmin are cluster administrators of Management and Child.
 	Admin, ChildAdmin client.WithWatch
+	// K0smotron is the real program, or nil.
+	K0smotron *process.Process
 
 	process.Cleanup
 }
@@ -69,10 +74,10 @@ func Start(ctx context.Context, o Options) (_ *Environment, err error) {
 		name string
 		run  func() error
 	}{
-		{"management control plane: etcd, kube-apiserver, CRDs of Cluster API, of the stand-in for k0smotron, and ours", l.startManagement},
+		{"management control plane: etcd, kube-apiserver, CRDs of Cluster API, of the stand-in for k0smotron, and ours", func() error { return l.startManagement(o) }},
 		{"child control plane: etcd, kube-apiserver with Node authorizer and NodeRestriction", func() error { return l.startChild(o.Workloads) }},
 		{"Cluster API core manager", func() error { return l.Started(l.Management.StartCAPI()) }},
-		{"stand-in for k0smotron, and the child's kubeconfig Secret", func() error { return l.startHosts(*o.Hosts) }},
+		{"stand-in for k0smotron, and the child's kubeconfig Secret", func() error { return l.startHosts(ctx, o) }},
 	}
 	if o.Hosts == nil {
 		steps = steps[:2]
@@ -91,11 +96,15 @@ func Start(ctx context.Context, o Options) (_ *Environment, err error) {
 	return l, nil
 }
 
-func (l *Environment) startManagement() (err error) {
+func (l *Environment) startManagement(o Options) (err error) {
+	crds := []string{filepath.Join(controlplane.Root(), "deploy", "crds")}
+	if o.K0smotron == "" {
+		crds = append(crds, stubk0smotron.CRDDirectory())
+	}
 	l.Management, l.Admin, err = l.startControlPlane(controlplane.Options{
 		CAPI:       true,
 		AuditUsers: []string{ControllerUser},
-		CRDs:       []string{stubk0smotron.CRDDirectory(), filepath.Join(controlplane.Root(), "deploy", "crds")},
+		CRDs:       crds,
 	})
 	return err
 }
@@ -118,7 +127,23 @@ func (l *Environment) startControlPlane(o controlplane.Options) (*controlplane.C
 	return cp, admin, err
 }
 
-func (l *Environment) startHosts(options stubk0smotron.Options) error {
+func (l *Environment) startHosts(ctx context.Context, o Options) error {
+	err := l.Admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}})
+	if err != nil {
+		return err
+	}
+	if o.K0smotron != "" {
+		err = l.startK0smotron(ctx, o.K0smotron)
+	} else {
+		err = l.startStub(*o.Hosts)
+	}
+	if err != nil {
+		return err
+	}
+	return stubk0smotron.CreateCluster(ctx, l.Admin, types.NamespacedName{Namespace: Namespace, Name: Cluster}, l.Child.Kubeconfig)
+}
+
+func (l *Environment) startStub(options stubk0smotron.Options) error {
 	mgr, err := ctrl.NewManager(l.Management.Config, ctrl.Options{Metrics: server.Options{BindAddress: "0"}})
 	if err != nil {
 		return err
@@ -127,11 +152,7 @@ func (l *Environment) startHosts(options stubk0smotron.Options) error {
 		return err
 	}
 	l.Run(mgr.Start)
-	ctx := context.Background()
-	if err := l.Admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}}); err != nil {
-		return err
-	}
-	return stubk0smotron.CreateCluster(ctx, l.Admin, types.NamespacedName{Namespace: Namespace, Name: Cluster}, l.Child.Kubeconfig)
+	return nil
 }
 
 func scheme() *runtime.Scheme {
