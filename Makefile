@@ -116,9 +116,11 @@ bench-agent: controlplane ## Measure the agent and similar programs, into docs/b
 bench-controller: controlplane ## Measure the controller and similar programs, into docs/benchmarks/controller.md; fails when a budget is missed (an idle machine; root before Linux 6.6)
 	go run ./test/bench/controller
 
+# bench-node and test-node use the real programs in K0S and K0SMOTRON, if set. RUN selects by name.
+RUN ?= .
 .PHONY: bench-node
 bench-node: controlplane-node ## Measure the owner's build beside busy pods, and a reclaim with a real kubelet; fails when a budget is missed (root, an idle machine)
-	go test -run=NONE -bench=. -benchtime=1x -v ./test/e2e
+	go test -run=NONE -bench='$(RUN)' -benchtime=1x -v ./test/e2e
 
 .PHONY: fuzz
 fuzz: ## Run each fuzz test for a minute (FUZZTIME)
@@ -126,7 +128,7 @@ fuzz: ## Run each fuzz test for a minute (FUZZTIME)
 
 .PHONY: test-node
 test-node: controlplane-node ## Test real nodes (systemd, containerd, kubelet) one at a time, and print their times; needs root
-	go test -count=1 -timeout=60m -parallel=1 -v ./test/e2e
+	go test -count=1 -timeout=90m -parallel=1 -run='$(RUN)' -v ./test/e2e
 
 .PHONY: bats
 bats: ## Run the shell tool's tests alone

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -61,16 +62,19 @@ func BenchmarkReclaim(b *testing.B) {
 	s.lend("java")
 	s.reclaimed() // fills the caches
 	for _, c := range []struct {
+		loops    int
 		commands []string
 		budget   float64
-	}{{nil, 1.5}, {[]string{"true"}, 4}} {
+	}{{runtime.NumCPU(), nil, 1.5}, {0, nil, 1.5}, {0, []string{"true"}, 4}} {
 		s.cleanUpWith(c.commands...)
-		var gone, dead [3]float64
+		s.onHost("systemctl", "set-environment", fmt.Sprint("LOOPS=", c.loops))
+		var gone, dead, clean [3]float64
 		for i := range dead {
 			s.lendAgain()
-			gone[i], dead[i] = s.reclaimed()
+			gone[i], dead[i], clean[i] = s.reclaimed()
 		}
-		b.Logf("clean-up commands %q, seconds: Node gone %.2f, last pod process dead %.2f", c.commands, gone, dead)
+		b.Logf("%d busy loops of the owner, clean-up commands %q, seconds: Node gone %.2f, last pod process dead %.2f, Machine gone %.1f",
+			c.loops, c.commands, gone, dead, clean)
 		assert.LessOrEqual(b, slices.Max(dead[:]), c.budget)
 	}
 }
@@ -100,9 +104,9 @@ func (s *environment) remoteMachine() *unstructured.Unstructured {
 	return object
 }
 
-// reclaimed starts java while pods are busy, and returns the seconds until the Node was gone and
-// until their last process had ended.
-func (s *environment) reclaimed() (nodeGone, podsDead float64) {
+// reclaimed starts java while pods are busy, and returns the seconds until the Node was gone,
+// until their last process had ended, and until the Machine was gone.
+func (s *environment) reclaimed() (nodeGone, podsDead, machineGone float64) {
 	s.await("the agent is armed", s.armed)
 	s.apply(boundPods("stubborn", busyPods))
 	s.kubectl("wait", "pods", "--all", "--for=condition=Ready", "--timeout="+waitTimeout.String())
@@ -123,10 +127,10 @@ func (s *environment) reclaimed() (nodeGone, podsDead float64) {
 	})
 	s.figure("java → Node out", started, gone)
 	s.figure("java → last pod process dead", started, dead)
-	s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
-	s.figure("java → host clean, Machine gone", started, time.Now())
+	clean := s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
+	s.figure("java → host clean, Machine gone", started, clean)
 	s.onHost("systemctl", "stop", "owner")
-	return gone.Sub(started).Seconds(), dead.Sub(started).Seconds()
+	return gone.Sub(started).Seconds(), dead.Sub(started).Seconds(), clean.Sub(started).Seconds()
 }
 
 func (s *environment) lendAgain() {
