@@ -44,7 +44,7 @@ func furnishRealK0s(t testing.TB, root string, emulated bool) {
 	const dropIn = "etc/systemd/system/k0sworker.service.d/test.conf"
 	files := map[string]string{dropIn: "[Service]\nType=exec\nExecStartPost=+nsenter --target $MAINPID --mount /usr/local/sbin/pod-network\n"}
 	if !emulated {
-		files[dropIn] = "[Service]\nExecStartPre=+/usr/local/sbin/node-fixups\n"
+		files[dropIn] = "[Unit]\nWants=node-fixups.service\nAfter=node-fixups.service\n"
 		// root/etc/k0s/containerd.toml has the reasons.
 		files["etc/k0s/containerd.d/test.toml"] = "version = 3\n[plugins.'io.containerd.cri.v1.runtime']\nrestrict_oom_score_adj = true\n" +
 			"[plugins.'io.containerd.cri.v1.images']\nsnapshotter = 'native'\n"

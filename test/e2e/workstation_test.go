@@ -67,6 +67,7 @@ func newWorkstation(t testing.TB, processors int) (*environment, *vm.VM) {
 		// Without the restrictions that a container needs.
 		"etc/k0s/containerd.toml": "version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nsandbox_image = '" + idlerImage + "'\n",
 	})
+	furnishRealK0s(t, root, true)
 	s := &environment{TB: t, ssh: systemdnode.NewSSH(t)}
 	s.startClusters()
 	_, port := s.childAddress()

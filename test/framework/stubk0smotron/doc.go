@@ -31,13 +31,14 @@
 // K0sWorkerConfig, k0s on the host, and the clean-up commands, whose errors are only logged. The
 // join token contains the kubelet's credential. With k0smotron, the kubelet requests one. If a
 // command of the join fails, the RemoteMachine gets the failure message. The next attempt follows
-// after a change of the RemoteMachine, or after the delays that were measured.
+// after a change of the RemoteMachine, or after the delays that were measured. The Node gets its
+// provider ID up to a second after its registration.
 //
 // # Not implemented
 //
 // SSH for all other hosts, containers, DaemonSet and mirror pods, pools, useSystemHostname,
 // restores, options of a RemoteMachine other than address, port, key and clean-up, provision
-// jobs, the delay between a Node's registration and its provider ID, and the scheduler and
+// jobs, the delay between a simulated Node's registration and its provider ID, and the scheduler and
 // controller manager of the child cluster. The not-ready taint of a new Node is therefore never
 // removed. The hosts are kept in memory: after a restart of the stub, a host that had joined sends
 // no heartbeats.

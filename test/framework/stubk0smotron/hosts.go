@@ -15,12 +15,7 @@ import (
 
 // joinSimulated registers a host, creates its pods and starts its kubelet. It can be repeated.
 func (s *stub) joinSimulated(ctx context.Context, remote, machine *unstructured.Unstructured, host Host) error {
-	secret := &corev1.Secret{}
-	key := client.ObjectKey{Namespace: machine.GetNamespace(), Name: stringField(machine, "spec", "clusterName") + "-kubeconfig"}
-	if err := s.Get(ctx, key, secret); err != nil {
-		return err
-	}
-	config, err := clientcmd.RESTConfigFromKubeConfig(secret.Data["value"])
+	config, err := s.childConfig(ctx, machine)
 	if err != nil {
 		return err
 	}
@@ -56,4 +51,14 @@ func (s *stub) stopKubelet(remote *unstructured.Unstructured) {
 	if stop, ok := s.kubelets.LoadAndDelete(address(remote)); ok {
 		stop.(context.CancelFunc)()
 	}
+}
+
+// childConfig returns the configuration of an administrator of a Machine's cluster.
+func (s *stub) childConfig(ctx context.Context, machine *unstructured.Unstructured) (*rest.Config, error) {
+	secret := &corev1.Secret{}
+	key := client.ObjectKey{Namespace: machine.GetNamespace(), Name: stringField(machine, "spec", "clusterName") + "-kubeconfig"}
+	if err := s.Get(ctx, key, secret); err != nil {
+		return nil, err
+	}
+	return clientcmd.RESTConfigFromKubeConfig(secret.Data["value"])
 }

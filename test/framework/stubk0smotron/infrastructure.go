@@ -30,7 +30,10 @@ func (s *stub) reconcileInfrastructure(ctx context.Context, req reconcile.Reques
 			return done, err
 		}
 	}
-	if ready, _, _ := unstructured.NestedBool(remote.Object, "status", "ready"); ready || !hasBootstrapData(machine) {
+	if ready, _, _ := unstructured.NestedBool(remote.Object, "status", "ready"); ready {
+		return s.setProviderID(ctx, remote, machine)
+	}
+	if !hasBootstrapData(machine) {
 		return done, nil
 	}
 	if host := s.Host(address(remote)); host.Kubeconfig != nil {
@@ -52,7 +55,7 @@ func (s *stub) reconcileInfrastructure(ctx context.Context, req reconcile.Reques
 // the delays that were measured with k0smotron.
 func (s *stub) reportFailure(ctx context.Context, remote *unstructured.Unstructured, cause error) (reconcile.Result, error) {
 	ctrl.LoggerFrom(ctx).Info("Joining the host failed", "error", cause.Error())
-	seconds := []time.Duration{0, 0, 10, 41, 82, 160, 320, 640, 1000}
+	seconds := []time.Duration{0, 0, 0, 10, 41, 82, 160, 320, 640, 1000}
 	earlier, _ := s.failures.LoadOrStore(remote.GetUID(), 0)
 	s.failures.Store(remote.GetUID(), min(earlier.(int)+1, len(seconds)-1))
 	const failed = `{"status":{"failureMessage":%q,"deprecated":{"v1beta1":{"failureReason":"ProvisionFailed","failureMessage":%[1]q}}}}`

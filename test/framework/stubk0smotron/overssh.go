@@ -8,9 +8,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -35,6 +40,28 @@ func (s *stub) joinOverSSH(ctx context.Context, remote *unstructured.Unstructure
 	}
 	files := []sshhost.File{{Path: tokenPath, Content: joinToken(kubeconfig), Permissions: "0600"}}
 	return host.Provision(ctx, append(files, filesOf(config)...), joinCommands(config, remote))
+}
+
+// setProviderID patches the provider ID into the Node of a real host after it has registered.
+// k0smotron tries every 10 s.
+func (s *stub) setProviderID(ctx context.Context, remote, machine *unstructured.Unstructured) (ctrl.Result, error) {
+	if s.Host(address(remote)).Kubeconfig == nil || stringField(machine, "status", "nodeRef", "name") != "" {
+		return ctrl.Result{}, nil
+	}
+	config, err := s.childConfig(ctx, machine)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	child, err := kubernetes.NewForConfig(config)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	patch := fmt.Appendf(nil, `{"spec":{"providerID":%q}}`, providerID(remote))
+	_, err = child.CoreV1().Nodes().Patch(ctx, remote.GetName(), types.MergePatchType, patch, metav1.PatchOptions{})
+	if apierrors.IsNotFound(err) {
+		return ctrl.Result{RequeueAfter: time.Second}, nil
+	}
+	return ctrl.Result{}, err
 }
 
 // cleanUpOverSSH runs the clean-up commands of the RemoteMachine, or k0smotron's if there are none.
@@ -62,11 +89,10 @@ func (s *stub) sshHost(ctx context.Context, remote *unstructured.Unstructured) (
 	return sshhost.Host{Address: address(remote), Port: int(port), User: "root", Key: secret.Data["value"]}, nil
 }
 
-// joinCommands returns k0smotron's commands for a host that has the k0s binary. The kubelet gets
-// its provider ID immediately. k0smotron patches it into the Node.
+// joinCommands returns k0smotron's commands for a host that has the k0s binary.
 func joinCommands(config, remote *unstructured.Unstructured) []string {
 	const start = `(command -v systemctl > /dev/null 2>&1 && systemctl start k0sworker) || (echo "Not a supported init system"; false)`
-	kubelet := []string{"--provider-id=" + providerID(remote), "--hostname-override=" + remote.GetName()}
+	kubelet := []string{"--hostname-override=" + remote.GetName()}
 	install := []string{"/usr/local/bin/k0s install worker --token-file " + tokenPath, "--labels=" + machineNameLabel + "=" + remote.GetName()}
 	for _, argument := range stringsField(config, "args") {
 		if value, is := strings.CutPrefix(argument, "--kubelet-extra-args="); is {
