@@ -49,9 +49,16 @@ type Reconciler struct {
 
 type token struct {
 	id              string
+	machine         types.UID
 	cluster         childcluster.ClusterKey
 	expires, mapped time.Time
 	revoked, logged bool
+}
+
+// precedes reports whether t belongs to an earlier Machine. Another ID alone does not show that:
+// k0smotron can write the bootstrap data twice, after it has given the first token to the host.
+func (t *token) precedes(current token) bool {
+	return t.id != current.id && t.machine != current.machine
 }
 
 // Controller describes the controller. A Machine, its ScheduledMachine and its bootstrap data have
@@ -80,7 +87,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (resul
 		tokens = append(tokens, &current)
 	}
 	for _, t := range tokens {
-		if !t.revoked && (t.id != current.id || r.used(ctx, machine, t)) {
+		if !t.revoked && (machine == nil || t.precedes(current) || r.used(ctx, machine, t)) {
 			t.revoked = r.Now().After(t.expires) || r.revoke(ctx, t)
 		}
 		if !t.revoked {
@@ -104,7 +111,9 @@ func (r *Reconciler) read(ctx context.Context, name types.NamespacedName) (*unst
 	if err := errors.Join(r.Client.Get(ctx, name, sm), r.Client.Get(ctx, name, data)); err != nil || !capi.OwnedBy(machine, sm) {
 		return nil, token{}, client.IgnoreNotFound(err)
 	}
-	return machine, token{id: data.Annotations[idAnnotation], cluster: childcluster.Key(sm), expires: r.Now().Add(lifetime)}, nil
+	return machine, token{
+		id: data.Annotations[idAnnotation], machine: machine.GetUID(), cluster: childcluster.Key(sm), expires: r.Now().Add(lifetime),
+	}, nil
 }
 
 // used reports whether the host no longer needs the token. A Node alone is not enough: k0smotron

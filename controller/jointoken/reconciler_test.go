@@ -49,12 +49,16 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 	for name, test := range map[string]struct {
 		nodeAge, wait            time.Duration
 		mapped, deleted, revoked bool
+		rewritten, replaced      bool
 	}{
-		"joining":                {wait: time.Hour},
-		"registered":             {mapped: true, revoked: true},
-		"an older Node":          {mapped: true, nodeAge: time.Hour},
-		"an older Node, later":   {mapped: true, nodeAge: time.Hour, wait: olderNodeDelay, revoked: true},
-		"deleted without a join": {deleted: true, revoked: true},
+		"joining":                        {wait: time.Hour},
+		"registered":                     {mapped: true, revoked: true},
+		"an older Node":                  {mapped: true, nodeAge: time.Hour},
+		"an older Node, later":           {mapped: true, nodeAge: time.Hour, wait: olderNodeDelay, revoked: true},
+		"deleted without a join":         {deleted: true, revoked: true},
+		"data written twice":             {rewritten: true},
+		"data written twice, registered": {rewritten: true, mapped: true, revoked: true},
+		"the data of the next Machine":   {rewritten: true, replaced: true, revoked: true},
 	} {
 		now := time.Date(2026, 4, 20, 19, 0, 0, 0, time.UTC)
 		sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
@@ -77,9 +81,15 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		if test.deleted {
 			require.NoError(t, management.Delete(t.Context(), machine))
 		}
+		if test.replaced {
+			machine.SetUID("next")
+		}
+		if test.rewritten {
+			r.Client = apiserver.With(sm, machine, cached(t, "def456.0123456789abcdef"))
+		}
 		now = now.Add(test.wait)
 		children.Connect(childcluster.Key(sm), childcluster.FakeReader(child), child)
-		require.Equal(t, !test.revoked, requeues(), name)
+		require.Equal(t, !test.revoked || test.replaced, requeues(), name)
 		require.Equal(t, test.revoked, child.Get(t.Context(), client.ObjectKeyFromObject(secret), secret) != nil, name)
 	}
 }
