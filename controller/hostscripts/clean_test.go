@@ -115,10 +115,13 @@ func TestCleanUp_FindsPodsBelowCgroupRootOfProfile(t *testing.T) {
 func TestCleanUp_RaisesWeightOfKilledPodsOnlyWithinItsSlice(t *testing.T) {
 	t.Parallel()
 	for root, want := range map[string]string{"/kubepods.slice": "262144\n", "/": "2\n"} {
+		idle := "sys/fs/cgroup/cpu" + root + "/cpu.idle"
 		h, shares := newLentHost(t, os.Getenv("PATH")), "sys/fs/cgroup/cpu"+root+"/kubepods/cpu.shares"
 		h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "--cgroup-root=/lent", "--cgroup-root="+root, 1))
 		h.write(t, shares, "2\n")
+		h.write(t, idle, "1\n")
 		h.cleanUp(t, "ws-1")
+		require.Equal(t, root != "/", h.read(t, idle) == "0\n", root)
 		require.Equal(t, want, h.read(t, shares), root)
 	}
 }

@@ -4,16 +4,17 @@
 
 # each_pod_cgroup FUNCTION calls a function for the cgroups of the pods of the child cluster, as the
 # cgroupfs and the systemd driver name them. Cgroups with these names elsewhere belong to clusters of
-# the owner, for example kind. On cgroup v1, each controller has its own hierarchy.
+# the owner, for example kind. On cgroup v1, each controller has its own hierarchy. That of
+# the processor comes first, because kill_cgroup raises the priority there.
 each_pod_cgroup() {
-  top=$root/sys/fs/cgroup slices="" stem=""
+  top=$root/sys/fs/cgroup first="" slices="" stem=""
   if [ ! -e "$top/cgroup.controllers" ]; then
-    top="$top/*"
+    first=$top/cpu top="$top/*"
   fi
   for part in $(printf %s "$cgroup_root" | tr /- " _") kubepods; do
     slices=$slices/$stem$part.slice stem=$stem$part-
   done
-  for pods in $top/"$cgroup_root"/kubepods $top"$slices"; do
+  for pods in ${first:+"$first/$cgroup_root/kubepods" "$first$slices"} $top/"$cgroup_root"/kubepods $top"$slices"; do
     if [ ! -d "$pods" ]; then
       continue
     elif [ -z "$cgroup_root" ] && owner_has_kubernetes; then
@@ -37,9 +38,11 @@ each_own_pod() {
 
 # kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them several times,
 # because they can fork before they are killed. They need the processor to end, and would otherwise
-# wait behind the container runtime. A weight within the slice of 5-Spot does not affect the owner.
+# wait behind the container runtime and the program of the owner. The next start of k0s makes the
+# slice idle again.
 kill_cgroup() {
   if [ "$cgroup_root" = kubepods.slice ] || [ "$cgroup_root" = 5spot.slice ]; then
+    write_existing 0 "${1%/*}/cpu.idle"
     write_existing 10000 "$1/cpu.weight"
     write_existing 262144 "$1/cpu.shares"
   fi
