@@ -36,7 +36,7 @@ type wire interface {
 	// Receive waits until deadline. After the deadline it still returns a datagram that is in the
 	// queue. from is the sender's port, 0 for the kernel.
 	Receive(b []byte, deadline time.Time) (n int, from uint32, err error)
-	// Nap sleeps, even if a datagram arrives.
+	// Nap waits for a datagram, at most for d. It is cheaper than Receive, but only for short times.
 	Nap(d time.Duration)
 	// Close ends a Receive that is waiting.
 	Close() error
@@ -146,15 +146,15 @@ func (c *Conn) receive() (Event, error) {
 // wait returns the deadline for the next message. It is in the past if the end of the queue has to
 // be detected.
 func (c *Conn) wait() time.Time {
-	if c.draining || c.gathers() {
+	if c.draining || c.naps() {
 		return time.Unix(1, 0)
 	}
 	return c.deadline
 }
 
-// gathers reports whether to sleep when the queue is empty. While an acknowledgement is due, its
+// naps reports whether to nap when the queue is empty. While an acknowledgement is due, its
 // timeout has to be detected instead.
-func (c *Conn) gathers() bool { return c.pace.dense && !c.awaited }
+func (c *Conn) naps() bool { return c.pace.dense && !c.awaited }
 
 func (c *Conn) take(e event) (Event, error) {
 	switch {
@@ -182,8 +182,8 @@ func (c *Conn) silent() error {
 			return errors.Join(ErrOverflow, c.ask())
 		}
 		return ErrOverflow
-	case c.gathers():
-		c.wire.Nap(gatherDelay)
+	case c.naps():
+		c.wire.Nap(napTimeout)
 		c.pace.turn(c.now())
 		return nil
 	case c.awaited:

@@ -23,6 +23,18 @@ func TestKernel_ReportsAnExec(t *testing.T) {
 	}
 }
 
+func TestNap_EndsAtAnEvent(t *testing.T) {
+	proctest.NeedRoot(t)
+	c, err := Dial(t.Context(), ReceiveBuffer)
+	require.NoError(t, err)
+	defer c.Close()
+	require.NoError(t, exec.Command("/bin/true").Run())
+	const long = 5 * time.Minute
+	began := time.Now()
+	c.wire.Nap(long)
+	require.Less(t, time.Since(began), long)
+}
+
 func TestCase49_AProgramThatRenamesItself(t *testing.T) {
 	proctest.NeedRoot(t)
 	cmd := exec.Command("/bin/bash", "-c", "read; printf java >/proc/$$/comm; read")

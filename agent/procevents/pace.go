@@ -7,13 +7,12 @@ const (
 	paceInterval = 20 * time.Millisecond
 	// denseExecs is the number of execs per window from which they are dense: 500 a second.
 	denseExecs = 10
-	// gatherDelay is how long to sleep on an empty queue while execs are dense.
-	gatherDelay = 2 * time.Millisecond
+	// napTimeout is the longest nap on an empty queue while execs are dense.
+	napTimeout = 2 * time.Millisecond
 )
 
-// pace detects whether so many programs start, as in a build, that a wake-up for each costs more
-// than checking it. Reading several events per wake-up then saves a third of the CPU time. A
-// program that lives for less than gatherDelay may be missed.
+// pace detects whether so many programs start, as in a build, that the next event is due soon.
+// Naps then save the cost of putting the runtime to sleep and waking it for each event.
 type pace struct {
 	began time.Time
 	n     int

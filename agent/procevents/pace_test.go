@@ -17,7 +17,7 @@ func feed(t *testing.T, s *script, c *Conn, n int, apart time.Duration) {
 	}
 }
 
-func TestConn_BatchesDenseExecs(t *testing.T) {
+func TestConn_NapsBetweenDenseExecs(t *testing.T) {
 	s := newScript()
 	c := dialScript(t, s)
 	feed(t, s, c, 50, time.Millisecond)
@@ -32,7 +32,7 @@ func TestConn_BatchesDenseExecs(t *testing.T) {
 	require.Equal(t, 1, s.naps, "and now it is not")
 }
 
-func TestConn_ReportsSparseExecsImmediately(t *testing.T) {
+func TestConn_DoesNotNapBetweenSparseExecs(t *testing.T) {
 	for name, apart := range map[string]time.Duration{"a build's rate": 3 * time.Millisecond, "now and then": time.Second} {
 		s := newScript()
 		c := dialScript(t, s)
@@ -51,7 +51,7 @@ func TestConn_ProbesAgainAfterABurst(t *testing.T) {
 		_, err := c.receive()
 		require.NoError(t, err)
 	}
-	require.LessOrEqual(t, s.naps, int(2*paceInterval/gatherDelay))
+	require.LessOrEqual(t, s.naps, int(2*paceInterval/napTimeout))
 	require.GreaterOrEqual(t, s.t.Sub(began), probeInterval)
 }
 

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -134,10 +136,14 @@ func await(fd, wake int32, d time.Duration) error {
 	return nil
 }
 
-// Nap blocks its thread, which costs one wake-up. time.Sleep would cost three.
+// Nap waits without telling the runtime, which would otherwise wake its monitor thread at each event.
+// No other goroutine may get a processor meanwhile, so those that can run go first.
 func (s *socket) Nap(d time.Duration) {
-	t := unix.NsecToTimespec(d.Nanoseconds())
-	_ = unix.Nanosleep(&t, nil)
+	runtime.Gosched()
+	_ = s.raw.Control(func(fd uintptr) {
+		file, t := unix.PollFd{Fd: int32(fd), Events: unix.POLLIN}, unix.NsecToTimespec(d.Nanoseconds())
+		_, _, _ = unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&file)), 1, uintptr(unsafe.Pointer(&t)), 0, 0, 0)
+	})
 }
 
 func receive(fd int, b []byte) (n int, from uint32, err error) {

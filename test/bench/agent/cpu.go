@@ -14,10 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/process"
 )
 
-const (
-	execsPerSecond = 1000
-	execBudget     = 45 * time.Microsecond
-)
+const execsPerSecond = 1000
 
 func (b bench) cpuPerExec() report.Section {
 	s := report.Section{
@@ -26,10 +23,9 @@ func (b bench) cpuPerExec() report.Section {
 		Columns: []string{"processor time per exec", "execs in all", "execs a second"},
 	}
 	agent, per := b.watcherCost("agent, both lists", os.Args[0], "-agent")
-	agent.Budget, agent.Missed = report.US(execBudget), per > execBudget
-	forkstat, _ := b.watcherCost("forkstat -e exec", "forkstat", "-e", "exec")
+	forkstat, peer := b.watcherCost("forkstat -e exec", "forkstat", "-e", "exec")
 	extrace, _ := b.watcherCost("extrace", "extrace")
-	s.Rows = []report.Row{agent, forkstat, extrace}
+	s.Rows = []report.Row{agent.Within("≤ forkstat", per <= peer), forkstat, extrace}
 	return s
 }
 

@@ -18,7 +18,7 @@ func (b bench) lostByLifetime() report.Section {
 	s := report.Section{
 		Title: "Short-lived processes that are missed",
 		How: "Matching processes that were not recognised. The lifetime is the argument of sleep; starting and ending the process takes additional time. " +
-			"2 processes at a time, on an otherwise idle machine. Above 500 starts a second, which the short ones can reach, events are read only every 2 ms.",
+			"2 processes at a time, on an otherwise idle machine.",
 		Columns: []string{"missed", "started", "share missed"},
 	}
 	for _, l := range []struct {

@@ -15,11 +15,8 @@ import (
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
-const (
-	pollBudget = 10 * time.Millisecond
-	// pollRounds is the number of polls of which the mean is taken.
-	pollRounds = 20
-)
+// pollRounds is the number of polls of which the mean is taken.
+const pollRounds = 20
 
 func (b bench) pollCost() report.Section {
 	s := report.Section{
@@ -34,7 +31,7 @@ func (b bench) pollCost() report.Section {
 			r.Cells = append(r.Cells, report.MS(c))
 		}
 		if n == 1000 {
-			r.Budget, r.Missed = report.MS(pollBudget), costs[0] > pollBudget
+			r = r.Within("≤ the plain loop", costs[0] <= costs[1])
 		}
 		s.Rows = append(s.Rows, r)
 	}
