@@ -42,7 +42,8 @@ func furnishRealK0s(t testing.TB, root string, emulated bool) {
 	run(t, "cp", realK0s, filepath.Join(root, "usr/local/bin/k0s"))
 	require.NoError(t, os.Remove(filepath.Join(root, "etc/k0s/containerd.toml")))
 	const dropIn = "etc/systemd/system/k0sworker.service.d/test.conf"
-	files := map[string]string{dropIn: "[Service]\nType=exec\nExecStartPost=+nsenter --target $MAINPID --mount /usr/local/sbin/pod-network\n"}
+	files := map[string]string{dropIn: "[Service]\nType=exec\nExecStartPre=modprobe nf_conntrack\n" +
+		"ExecStartPost=+nsenter --target $MAINPID --mount /usr/local/sbin/pod-network\n"}
 	if !emulated {
 		files[dropIn] = "[Unit]\nWants=node-fixups.service\nAfter=node-fixups.service\n"
 		// root/etc/k0s/containerd.toml has the reasons.

@@ -12,3 +12,4 @@ failSwapOn: false
 localStorageCapacityIsolation: false
 evictionHard: {memory.available: "1Mi"}
 resolvConf: ""
+volumePluginDir: /usr/libexec/k0s/kubelet-plugins/volume/exec # as under k0s
