@@ -9,6 +9,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/netip"
 	"strconv"
 	"time"
 
@@ -69,6 +70,8 @@ type Hosts struct {
 	Probe func(ctx context.Context, address string) bool
 	// Kubelet is Listens. If nil, a host that answers counts as clean.
 	Kubelet func(ctx context.Context, address string) bool
+	// Send is SendUDP.
+	Send func(ctx context.Context, to netip.AddrPort, packet []byte) error
 	// AssumeOffAfter is the time after which a silent host counts as switched off, so that its volumes
 	// are detached; 0 means never.
 	AssumeOffAfter time.Duration

@@ -2,6 +2,7 @@ package manager
 
 import (
 	"context"
+	"net/netip"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -41,6 +42,8 @@ type Parts struct {
 	Metrics  *metrics.Metrics
 	// SSH and Listens are the probes of package hostprobe.
 	SSH, Listens func(ctx context.Context, address string) bool
+	// SendUDP sends the packets of Wake-on-LAN.
+	SendUDP func(ctx context.Context, to netip.AddrPort, packet []byte) error
 }
 
 // Reconcilers are all reconcilers except the one that connects child clusters.
@@ -55,7 +58,7 @@ type Reconcilers struct {
 // Wire builds the reconcilers.
 func Wire(p Parts, o Options) Reconcilers {
 	latest := &latest{Reader: p.Live, consistent: p.Consistent}
-	hosts := hostprobe.Hosts{Live: p.Live, AssumeOffAfter: o.AssumeHostOffAfter}
+	hosts := hostprobe.Hosts{Live: p.Live, Send: p.SendUDP, AssumeOffAfter: o.AssumeHostOffAfter}
 	if o.ProbeHosts {
 		hosts.Probe, hosts.Kubelet = p.SSH, p.Listens
 	}

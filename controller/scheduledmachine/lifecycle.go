@@ -70,7 +70,7 @@ func (r *Reconciler) observation() []step {
 
 // upkeep returns the steps that follow in every state. They are independent, and none of them waits.
 func (r *Reconciler) upkeep() []step {
-	return []step{r.leaveJoinQueue, r.markNode, r.checkHostClean}
+	return []step{r.leaveJoinQueue, r.wakeHost, r.markNode, r.checkHostClean}
 }
 
 // step is one idempotent part of a reconcile. It never sleeps: it returns what it waits for.

@@ -5,7 +5,7 @@
 # server in this cluster or outside, behind a NodePort or a load balancer. k0smotron's default port
 # is 30443, Cluster API's is 6443, and others are valid. With a list of ports, emergency removals
 # would fail as soon as a cluster uses another one. If all API servers and workstations (SSH) are
-# known, restrict this in an overlay.
+# known, restrict this in an overlay. UDP ports 7 and 9 are for spec.wakeOnLAN.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -28,3 +28,7 @@ spec:
         - port: 53
           protocol: UDP
         - protocol: TCP
+        - port: 7
+          protocol: UDP
+        - port: 9
+          protocol: UDP

@@ -1,7 +1,9 @@
 package e2e
 
 import (
+	"net"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,7 +19,7 @@ func TestScheduledMachine_HostOffAsleepOrInUse(t *testing.T) {
 	t.Parallel()
 	s := newEnvironment(t)
 	s.runSteps([]step{
-		{"a host that is off when the schedule starts joins after its boot", (*environment).joinsAfterItsBoot},
+		{"a host that is off when the schedule starts is woken, and joins after its boot", (*environment).joinsAfterItsBoot},
 		{"a host that has slept is reclaimed as any other", (*environment).isReclaimedAfterSleep},
 		{"a host that is off when the schedule ends is cleaned at its next boot", (*environment).isCleanedAtTheNextBoot},
 		{"a host that was off between two schedules keeps its Machine", (*environment).keepsItsMachine},
@@ -29,9 +31,24 @@ func (s *environment) joinsAfterItsBoot() {
 	s.lend("java")
 	s.await("the controller waits for the host", s.hostAway)
 	require.Empty(s, s.remoteMachine().GetName())
+	s.awaitMagicPacket()
 	s.container.Start()
 	booted := time.Now()
 	s.figure("boot → Active", booted, s.await("the machine is lent", s.phaseIs(v1alpha1.PhaseActive)))
+}
+
+// awaitMagicPacket sets spec.wakeOnLAN, and stands in for the network card on loopback.
+func (s *environment) awaitMagicPacket() {
+	const target = "127.0.0.9"
+	card, err := (&net.ListenConfig{}).ListenPacket(s.Context(), "udp4", target+":9")
+	require.NoError(s, err)
+	defer card.Close()
+	s.patch(map[string]any{"wakeOnLAN": map[string]any{"macAddress": "02-00-5E-00-53-01", "address": target}})
+	require.NoError(s, card.SetDeadline(time.Now().Add(waitTimeout)))
+	packet := make([]byte, 1500)
+	n, _, err := card.ReadFrom(packet)
+	require.NoError(s, err)
+	require.Equal(s, strings.Repeat("\xff", 6)+strings.Repeat("\x02\x00\x5e\x00\x53\x01", 16), string(packet[:n]))
 }
 
 func (s *environment) isReclaimedAfterSleep() {

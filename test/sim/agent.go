@@ -23,6 +23,8 @@ type agent struct {
 	// armed is true while the start of a program of entries makes a request.
 	armed   bool
 	entries []string
+	// whileLocked is true if the configuration tolerates programs at a locked desk.
+	whileLocked bool
 	// text is the reclaim.toml in force.
 	text string
 	// spared are entries that were added while their program ran. They count from its next start.
@@ -59,7 +61,7 @@ func (a *agent) wake() {
 	}
 	a.spared = slices.DeleteFunc(a.spared, func(entry string) bool { return !h.Runs(entry) })
 	for _, entry := range a.entries {
-		if a.armed && a.matched == "" && h.Runs(entry) && !slices.Contains(a.spared, entry) {
+		if a.armed && a.matched == "" && a.matches(entry) {
 			a.matched = entry
 			h.during(10*time.Millisecond, a.request)
 		}
@@ -67,6 +69,10 @@ func (a *agent) wake() {
 	if !a.updating && !h.cutOff() && a.text != h.AgentConfig().Data[reclaim.ConfigKey] {
 		a.install()
 	}
+}
+
+func (a *agent) matches(entry string) bool {
+	return a.h.Runs(entry) && !slices.Contains(a.spared, entry) && (!a.whileLocked || !a.h.leftOpen(entry))
 }
 
 // cutOff reports whether the host's requests to the child cluster fail.
@@ -147,6 +153,7 @@ func (a *agent) arm() {
 		}
 	}
 	a.installed, a.armed, a.entries, a.session = true, true, entries, a.h.session
+	a.whileLocked = strings.Contains(a.text, reclaim.ConfigLendWhileLocked)
 	a.h.Note("agent: armed")
 	a.state = &reclaim.AgentState{State: reclaim.StateArmed, ConfigHash: config.Hash(), AlreadyRunning: slices.Clone(a.spared)}
 	a.report(a.state)

@@ -55,6 +55,8 @@ type Host struct {
 	SetUpTime time.Duration
 	// PullTime is how long the installer's image takes after each join.
 	PullTime time.Duration
+	// SuspendAfter is when a desktop that is locked, or at its login screen, suspends; 0 is never.
+	SuspendAfter time.Duration
 
 	w       *World
 	address string
@@ -65,6 +67,7 @@ type Host struct {
 	// booted is when the host was switched on last.
 	booted   time.Time
 	programs map[string]bool
+	seat     seat
 	agent    *agent
 	// k0s is what is installed on the disk, if anything is.
 	k0s *k0s
@@ -152,13 +155,14 @@ func (h *Host) PowerOn() {
 			h.guardBoot()
 		}
 		h.reconnect()
+		h.startIdleTimer()
 	})
 }
 
 // PowerOff cuts the power. Programs and containers end, and k0s stays on the disk.
 func (h *Host) PowerOff() {
 	h.act("host: off", func() {
-		h.power = off
+		h.power, h.seat.loggedOut = off, true
 		h.session++
 		clear(h.containers)
 		clear(h.programs)
@@ -177,7 +181,10 @@ func (h *Host) Sleep() {
 
 // Start starts a program of the owner.
 func (h *Host) Start(program string) {
-	h.act("owner: starts "+program, func() { h.programs[program] = true })
+	h.act("owner: starts "+program, func() {
+		h.programs[program] = true
+		delete(h.seat.leftOpen, program)
+	})
 }
 
 // Close ends a program of the owner.

@@ -214,7 +214,9 @@ func (h *Host) needed() bool {
 		listed = h.scheduled.Spec.KillIfCommands
 	}
 	return !h.w.options.Flags.SuspendEject &&
-		slices.ContainsFunc(listed, func(entry string) bool { return h.Runs(entry) && !slices.Contains(h.agent.spared, entry) })
+		slices.ContainsFunc(listed, func(entry string) bool {
+			return h.Runs(entry) && !slices.Contains(h.agent.spared, entry) && !h.Tolerates(entry)
+		})
 }
 
 func (w *World) closedFor(at time.Time) time.Duration {

@@ -103,7 +103,7 @@ func (h *Host) refusal(config *unstructured.Unstructured) int {
 	}
 	sm, _ := h.w.management.Tables.Get(scheduledMachineKind(), managed(config.GetName())).(*v1alpha1.ScheduledMachine)
 	switch {
-	case sm != nil && slices.ContainsFunc(sm.Spec.KillIfCommands, h.Runs):
+	case sm != nil && slices.ContainsFunc(sm.Spec.KillIfCommands, func(entry string) bool { return h.Runs(entry) && !h.Tolerates(entry) }):
 		return hostscripts.StatusProgramRuns
 	case h.k0s != nil && h.k0s.machine != config.GetName():
 		return hostscripts.StatusUnchecked

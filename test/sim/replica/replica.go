@@ -6,6 +6,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -38,6 +39,8 @@ type Options struct {
 	ChildKey childcluster.ClusterKey
 	// Probe reports whether a host's SSH server answers.
 	Probe func(ctx context.Context, address string) bool
+	// Send delivers a Wake-on-LAN packet.
+	Send func(ctx context.Context, to netip.AddrPort, packet []byte) error
 	// Still reports whether polls of a machine would find nothing new until Resume is called. They
 	// are skipped then.
 	Still func(name string) bool

@@ -1,0 +1,111 @@
+package scenarios
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+// openAtNight is a schedule that opens when the world begins.
+func openAtNight(sm *v1alpha1.ScheduledMachine) {
+	sm.Spec.Schedule = v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"19-6"}, Timezone: "UTC", Enabled: new(true)}
+}
+
+func TestWake_HostThatIsOffJoins(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		h, other := w.Host("ws-1"), w.Host("ws-2")
+		h.PowerOff()
+		other.PowerOff()
+		w.Add("ws-1", sim.WakeOnLAN)
+		w.Add("ws-2")
+		h.AwaitLent(3 * time.Minute)
+		w.Pass(2 * time.Hour)
+		require.Len(t, h.Packets(), 3)
+		require.Nil(t, h.SM().Status.Wake)
+		require.False(t, other.On())
+	})
+}
+
+func TestWake_PausesLongerEachTimeTheOwnerSwitchesOff(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(_ *testing.T, w *sim.World) {
+		h := w.Lent("ws-1", sim.WakeOnLAN)
+		for _, pause := range []time.Duration{10 * time.Minute, 20 * time.Minute, 40 * time.Minute} {
+			h.PowerOff()
+			w.Always("the host stays off", pause, func() bool { return !h.On() })
+			w.Await("the host is woken", 12*time.Minute, h.On)
+			w.Pass(2 * time.Minute)
+			h.AwaitLent(5 * time.Minute)
+		}
+	})
+}
+
+func TestWake_HostThatStaysOffGetsFewerPacketsAndACondition(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		h := w.Host("ws-1")
+		h.Break(sim.NoWakeOnLAN)
+		h.PowerOff()
+		w.Add("ws-1", sim.WakeOnLAN, openAtNight)
+		w.Pass(5 * time.Minute)
+		require.Empty(t, h.Condition(v1alpha1.ConditionWakeFailed).Status)
+		w.KillLeader()
+		w.Pass(4 * time.Hour)
+		var minutes []int
+		for attempt := range slices.Chunk(h.Packets(), 3) {
+			minutes = append(minutes, int(attempt[0].Sub(sim.Monday()).Round(time.Minute).Minutes()))
+		}
+		require.Equal(t, []int{0, 2, 6, 14, 30, 62, 122, 182, 242}, minutes)
+
+		w.Pass(10 * time.Hour)
+		require.Contains(t, h.Condition(v1alpha1.ConditionWakeFailed).Message, "firmware", "in the morning")
+		require.Less(t, slices.MaxFunc(h.Packets(), time.Time.Compare).Sub(sim.Monday()), 12*time.Hour)
+		h.Repair(sim.NoWakeOnLAN)
+		h.AwaitLent(11 * time.Hour)
+		require.Empty(t, h.Condition(v1alpha1.ConditionWakeFailed).Status)
+	})
+}
+
+func TestWake_LeavesAHostOffThatIsNotDue(t *testing.T) {
+	for name, keepOut := range map[string]func(*sim.Host){
+		"held out": func(h *sim.Host) { h.Start(sim.Program) },
+		"disabled": func(h *sim.Host) {
+			h.PowerOff()
+			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = new(false) })
+		},
+		"kill switch": func(h *sim.Host) {
+			h.PowerOff()
+			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+				h := w.Lent("ws-1", sim.WakeOnLAN)
+				keepOut(h)
+				w.Pass(time.Minute)
+				h.PowerOff()
+				w.Pass(3 * time.Hour)
+				require.Empty(t, h.Packets())
+			})
+		})
+	}
+}
+
+func TestWake_HostThatRefusesIsLeftAsleepUntilTheNextOpening(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		h := w.Host("ws-1")
+		h.SuspendAfter = 20 * time.Minute
+		h.Start(sim.Program)
+		h.Lock()
+		h.Sleep()
+		w.Add("ws-1", sim.WakeOnLAN, openAtNight)
+		w.Pass(23 * time.Hour)
+		require.Len(t, h.Packets(), 3)
+		require.False(t, h.On())
+		w.Pass(12 * time.Hour)
+		require.Len(t, h.Packets(), 6)
+	})
+}
