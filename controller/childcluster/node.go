@@ -119,6 +119,9 @@ func (n *Node) Request(now time.Time) (reclaim.Request, bool) {
 // UsesVolumes reports whether the kubelet's last report had a mounted attachable volume. n may be nil.
 func (n *Node) UsesVolumes() bool { return n != nil && len(n.stripped.Status.VolumesInUse) > 0 }
 
+// Cores returns the allocatable CPU.
+func (n *Node) Cores() float64 { return n.stripped.Status.Allocatable.Cpu().AsApproximateFloat64() }
+
 // SameTaints reports whether two versions of a Node are known to have the same taints.
 func (n *Node) SameTaints(other *Node) bool {
 	return len(n.stripped.Spec.Taints) < maxTaints && equality.Semantic.DeepEqual(n.stripped.Spec.Taints, other.stripped.Spec.Taints)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	toolscache "k8s.io/client-go/tools/cache"
 
@@ -72,12 +73,22 @@ func strippedNode(node *corev1.Node) *corev1.Node {
 		},
 		Status: corev1.NodeStatus{
 			Conditions:   readyCondition(node.Status.Conditions),
+			Allocatable:  allocatableCPU(node.Status.Allocatable),
 			VolumesInUse: firstVolume(node.Status.VolumesInUse),
 			NodeInfo: corev1.NodeSystemInfo{
 				KubeletVersion: cut(node.Status.NodeInfo.KubeletVersion, maxField), MachineID: cut(node.Status.NodeInfo.MachineID, maxField),
 			},
 		},
 	}
+}
+
+// allocatableCPU drops a value that is not plausible, because the Node chooses it.
+func allocatableCPU(all corev1.ResourceList) corev1.ResourceList {
+	const maxCores = 4096
+	if cores := all.Cpu().AsApproximateFloat64(); cores > 0 && cores <= maxCores {
+		return corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(all.Cpu().MilliValue(), resource.DecimalSI)}
+	}
+	return nil
 }
 
 func strippedTaints(taints []corev1.Taint) []corev1.Taint {

@@ -20,7 +20,7 @@ func addMetrics(mgr ctrl.Manager, children *childcluster.Cache, o Options) (*met
 		return nil, err
 	}
 	return counted, metrics.RegisterState(ctrlmetrics.Registry, metrics.Sources{
-		Machines:  func() []metrics.Machine { return machines(mgr.GetClient()) },
+		Machines:  func() []metrics.Machine { return machines(mgr.GetClient(), children) },
 		Children:  children.Count,
 		Suspended: o.SuspendEject,
 		Leader: func() bool {
@@ -35,7 +35,7 @@ func addMetrics(mgr ctrl.Manager, children *childcluster.Cache, o Options) (*met
 }
 
 // machines returns the ScheduledMachines in the informer cache, and none before it is synced.
-func machines(from client.Reader) []metrics.Machine {
+func machines(from client.Reader, children *childcluster.Cache) []metrics.Machine {
 	ctx, cancel := context.WithTimeout(context.Background(), syncTimeout)
 	defer cancel()
 	var all v1alpha1.ScheduledMachineList
@@ -45,6 +45,20 @@ func machines(from client.Reader) []metrics.Machine {
 	machines := make([]metrics.Machine, len(all.Items))
 	for i := range all.Items {
 		machines[i] = metrics.MachineOf(&all.Items[i].Status)
+		machines[i].LentCores = lentCores(ctx, children, &all.Items[i])
 	}
 	return machines
+}
+
+// lentCores returns the allocatable CPU of an Active machine whose Node takes pods.
+func lentCores(ctx context.Context, children *childcluster.Cache, sm *v1alpha1.ScheduledMachine) float64 {
+	child, err := children.Get(childcluster.Key(sm))
+	if err != nil || sm.Status.Phase != v1alpha1.PhaseActive || sm.Status.NodeRef == nil {
+		return 0
+	}
+	node, _ := child.Node(ctx, sm.Status.NodeRef.Name) // nil after an error
+	if node == nil || node.Unschedulable || node.NotArmed {
+		return 0
+	}
+	return node.Cores()
 }

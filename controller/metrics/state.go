@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -37,6 +38,8 @@ type Machine struct {
 	Outage bool
 	// Unresolved reports whether the schedule refers to a provider that gives no answer.
 	Unresolved bool
+	// LentCores is the allocatable CPU of the Node while it takes pods.
+	LentCores float64
 }
 
 // ArmingDelay is the time that the installation of an agent may take without being reported.
@@ -66,7 +69,7 @@ func phases() []v1alpha1.Phase {
 	}
 }
 
-// RegisterState registers the gauges.
+// RegisterState registers the gauges, and the counter of lent cores.
 func RegisterState(registry prometheus.Registerer, sources Sources) error {
 	c := &stateCollector{
 		sources:    sources,
@@ -80,7 +83,7 @@ func RegisterState(registry prometheus.Registerer, sources Sources) error {
 		leader:     gauge("leader", "1 on the leader, 0 on a standby replica."),
 		suspended:  gauge("eject_suspended", "1 while --suspend-eject suspends the removals that Nodes request."),
 	}
-	if err := registry.Register(c); err != nil {
+	if err := errors.Join(registry.Register(c), registry.Register(lentCounter(sources))); err != nil {
 		return fmt.Errorf("registering metrics: %w", err)
 	}
 	return nil
