@@ -24,6 +24,7 @@ type lendOptions struct {
 	from, like, cluster, k0sVersion, duration, dryRun string
 	programs                                          []string
 	sources                                           lend.Sources
+	whileLocked                                       bool
 	// host has the flags that are fields of an inventory.
 	host map[string]*string
 	// columns has the titles of an inventory's columns by field.
@@ -42,7 +43,8 @@ Without --like, a machine is lent to the Cluster of the namespace from 19:00 to
 7:00 and at weekends, and leaves when idea or steam starts.
 
 An inventory is a CSV file with the columns name and address, and optionally
-port, ssh-user, ssh-key, ssh-secret, timezone and labels.`,
+port, ssh-user, ssh-key, ssh-secret, timezone, labels, mac-address and
+wake-address.`,
 		Example: `  kubectl fivespot lend ws-1 --address ws-1.example.org --ssh-key key --for 1h
   kubectl fivespot lend --from hosts.csv --like ws-1 --dry-run=client -o yaml`,
 		ValidArgsFunction: completeWith(p.machineNames),
@@ -57,6 +59,9 @@ port, ssh-user, ssh-key, ssh-secret, timezone and labels.`,
 		inventory.KeySecret: "Existing Secret with the private key",
 		inventory.Timezone:  "Zone of the schedule (default: the model's, or yours)",
 		inventory.Labels:    "Labels, for example floor=2,team=a",
+
+		inventory.MAC:         "Wired network card, for Wake-on-LAN",
+		inventory.WakeAddress: "Wake-on-LAN: subnet or broadcast address",
 	} {
 		o.host[field] = flags.String(field, "", usage)
 	}
@@ -70,6 +75,7 @@ port, ssh-user, ssh-key, ssh-secret, timezone and labels.`,
 	flags.StringVar(&o.sources.Bundle, "image-bundle", "", "Path of an archive of images on the host")
 	flags.StringVar(&o.sources.Mirror, "registry-mirror", "", "URL of a mirror for all registries")
 	flags.StringArrayVar(&o.programs, "programs", nil, "Entries of killIfCommands, for example idea,steam")
+	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend a locked desk whose programs are open")
 	flags.StringVar(&o.duration, "for", "", "Open the schedule now, for example for 1h")
 	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client, or server to validate")
 	flags.Lookup("dry-run").NoOptDefVal = "client"
@@ -118,7 +124,7 @@ func (o *lendOptions) onlyOpens() bool {
 			return false
 		}
 	}
-	return o.duration != "" && o.from+o.like+o.cluster+o.k0sVersion == "" && o.programs == nil && o.sources == lend.Sources{}
+	return o.duration != "" && o.from+o.like+o.cluster+o.k0sVersion == "" && o.programs == nil && o.sources == lend.Sources{} && !o.whileLocked
 }
 
 // until returns the end of --for, or zero.
@@ -157,6 +163,12 @@ func (o *lendOptions) hosts(cmd *cobra.Command, names []string) (inventory.Inven
 	fields := map[string]string{}
 	for field, value := range o.host {
 		fields[field] = *value
+	}
+	switch {
+	case o.from != "" && fields[inventory.MAC] != "":
+		return inventory.Inventory{}, errors.New("--mac-address fits one host; add a column mac-address to the inventory")
+	case o.from == "" && fields[inventory.MAC] == "" && fields[inventory.WakeAddress] != "":
+		return inventory.Inventory{}, errors.New("--wake-address needs the network card to wake; give --mac-address, too")
 	}
 	switch o.from {
 	case "":

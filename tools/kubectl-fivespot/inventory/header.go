@@ -18,6 +18,9 @@ func titles() map[string][]string {
 		KeySecret: {"sshsecret", "secret"},
 		Timezone:  {"timezone", "tz"},
 		Labels:    {"labels"},
+
+		MAC:         {"macaddress", "mac", "macaddr", "ethernetaddress", "hardwareaddress", "hwaddr", "physicaladdress"},
+		WakeAddress: {"wakeaddress", "wakeonlanaddress", "woladdress"},
 	}
 }
 
@@ -46,7 +49,7 @@ func parseHeader(cells []string, chosen map[string]string) *header {
 	for i, cell := range cells {
 		free[i] = title(cell)
 	}
-	for _, field := range []string{Name, Address, Port, User, KeyFile, KeySecret, Timezone, Labels} {
+	for _, field := range []string{Name, Address, Port, User, KeyFile, KeySecret, Timezone, Labels, MAC, WakeAddress} {
 		want, isChosen := chosen[field]
 		i := slices.IndexFunc(cells, func(cell string) bool { return want != "" && title(cell) == title(want) })
 		for rest := known[field]; i < 0 && !isChosen && len(rest) > 0; rest = rest[1:] {
@@ -63,6 +66,9 @@ func parseHeader(cells []string, chosen map[string]string) *header {
 
 // noteColumns records which columns are used. It is an error if another one repeats a used title.
 func (f *file) noteColumns() error {
+	if _, wakes := f.header.columns[WakeAddress]; !wakes && f.defaults[WakeAddress] == "" {
+		delete(f.header.columns, MAC) // many exports have this column, and waking is opt-in
+	}
 	f.Columns = map[string]string{}
 	ignored := slices.Clone(f.header.cells)
 	for field, i := range f.header.columns {
@@ -78,6 +84,13 @@ func (f *file) noteColumns() error {
 		f.Notes = append(f.Notes, fmt.Sprintf("%scolumns not used: %.40q", f.origin(), ignored))
 	}
 	return nil
+}
+
+// noteUnwoken notes a host that has a wake address and no MAC address.
+func (f *file) noteUnwoken(host Host, fields map[string]string) {
+	if host.Wake == nil && fields[WakeAddress]+f.defaults[WakeAddress] != "" {
+		f.Notes = append(f.Notes, fmt.Sprintf("%s%s has no %s, and is not woken", host.Origin, host.Name, MAC))
+	}
 }
 
 // fields returns the values of a row, without the placeholders for an empty cell.

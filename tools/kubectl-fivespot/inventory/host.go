@@ -2,6 +2,7 @@
 package inventory
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/netip"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 )
 
@@ -27,6 +29,9 @@ const (
 	KeySecret = "ssh-secret"
 	Timezone  = "timezone"
 	Labels    = "labels"
+
+	MAC         = "mac-address"
+	WakeAddress = "wake-address"
 )
 
 // Host is a workstation. All fields but Name and Address are optional.
@@ -34,6 +39,7 @@ type Host struct {
 	Name, Address, User, KeyFile, KeySecret, Timezone string
 	Port                                              int
 	Labels                                            map[string]string
+	Wake                                              *v1alpha1.WakeOnLAN
 	// Origin is the file and line, followed by ": ", or empty.
 	Origin string
 }
@@ -67,7 +73,8 @@ func New(fields, defaults map[string]string) (Host, error) {
 	if h.Labels, err = labels.ConvertSelectorToLabelsMap(strings.ReplaceAll(f[Labels], ";", ",")); err != nil {
 		return h, fmt.Errorf("labels %.80q are not valid; write them like floor=2,team=a", f[Labels])
 	}
-	return h, h.validate()
+	h.Wake, err = parseWake(f)
+	return h, cmp.Or(h.validate(), err)
 }
 
 // Clean removes what copying adds to a value: spaces, quotes, invisible characters and long dashes.

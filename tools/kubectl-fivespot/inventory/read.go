@@ -140,6 +140,7 @@ func (f *file) readRow(cells []string) error {
 	if err == nil {
 		host.Origin = f.origin()
 		f.Hosts = append(f.Hosts, host)
+		f.noteUnwoken(host, fields)
 	}
 	return err
 }

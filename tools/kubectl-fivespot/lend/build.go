@@ -77,7 +77,7 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namespace string, until time.Time) (*Machine, error) {
 	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, origin: host.Origin}
 	machine.Object["spec"] = m.DeepCopy().Object["spec"]
-	machine.remove(openUntil, "infrastructureSpec.spec.providerID")
+	machine.remove(openUntil, "wakeOnLAN", "infrastructureSpec.spec.providerID")
 	machine.SetAnnotations(map[string]string{v1alpha1.AgentCheckAnnotation: v1alpha1.AgentCheckStrict})
 	if len(host.Labels) > 0 {
 		machine.SetLabels(host.Labels)
@@ -98,6 +98,9 @@ func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namesp
 	}
 	if host.User != "" && host.User != "root" {
 		fields["infrastructureSpec.spec.useSudo"] = true
+	}
+	if wake := host.Wake; wake != nil {
+		fields["wakeOnLAN.macAddress"], fields["wakeOnLAN.address"], fields["wakeOnLAN.port"] = wake.MACAddress, wake.Address, int64(wake.Port)
 	}
 	if !until.IsZero() {
 		fields[openUntil] = until.UTC().Format(time.RFC3339)

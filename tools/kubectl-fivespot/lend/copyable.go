@@ -28,6 +28,9 @@ func (m Model) Warnings(hosts int) (warnings []string) {
 	if flag := m.flagOfOneHost(); flag != "" && m.copyable(hosts) == nil { // the manifest may be written for the new host
 		warnings = append(warnings, "Warning: "+flag+" in spec.bootstrapSpec is copied unchanged.")
 	}
+	if m.Field("wakeOnLAN.macAddress") != "" {
+		warnings = append(warnings, "Note: spec.wakeOnLAN is not copied; --mac-address and --wake-address, or their columns, set it.")
+	}
 	entries, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("killIfCommands")...)
 	for _, entry := range entries {
 		if doubt := reclaim.Doubt(entry); doubt != "" {

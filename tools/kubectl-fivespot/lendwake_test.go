@@ -1,0 +1,42 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestLend_ReadsMACAddressesInTheUsualSpellings(t *testing.T) {
+	for _, mac := range []string{
+		"3c:52:82:0a:1b:2c", "3C-52-82-0A-1B-2C", "3c52.820a.1b2c", "3C52820A1B2C", "3c5282-0a1b2c", "3c:52:82:a:1b:2c", " “3c–52–82–0a–1b–2c” ", "3c 52 82 0a 1b 2c.",
+	} {
+		manifest, notes := dryRun(t, "name;ip;MAC Address\r\nws-2;ws-2.test;"+mac+"\r\n", "--wake-address=192.0.2.17/24", "--ssh-secret=key")
+		require.Regexp(t, `wakeOnLAN:\n +address: 192.0.2.255\n +macAddress: 3c:52:82:0a:1b:2c\n`, manifest, "%s: %s", mac, notes)
+	}
+}
+
+func TestLend_WakesOnlyWhenAsked(t *testing.T) {
+	const one, mac = "ws-2 --address=ws-2.test ", "--mac-address=3c:52:82:0a:1b:2c "
+	model := like(t, "\n  clusterName:", "\n  wakeOnLAN: {macAddress: 02-00-00-00-00-01, address: 192.0.2.255}\n  clusterName:")
+	for _, tt := range []struct{ inventory, flags, manifest, notes string }{
+		{"", one + mac + "--wake-address=192.0.2.255:7 --lend-while-locked", `(?s)lendWhileLocked: true.*port: 7`, "^$"},
+		{"name,ip,mac,WoL address\nws-2,ws-2.test,3c52820a1b2c,192.0.2.255", "", "macAddress", `wake-address="WoL address"`},
+		{"name,ip,mac\nws-2,ws-2.test,unknown", "", "", `not used: \["mac"\]`},
+		{"name,ip,mac\nws-2,ws-2.test,n/a", "--wake-address=192.0.2.255", "", "stdin:2: ws-2 has no mac-address, and is not woken"},
+		{"", one + model, "", "spec.wakeOnLAN is not copied"},
+		{"name,ip,mac\nws-2,ws-2.test,3c:52:82:0a:1b", "--wake-address=192.0.2.255", "^$", `stdin:2: mac-address "3c:52:82:0a:1b" is not valid`},
+		{twoHosts, mac, "^$", "--mac-address fits one host"},
+		{"", one + mac, "^$", "ws-2 has no wake-address"},
+		{"", one + "--wake-address=192.0.2.255", "^$", "give --mac-address"},
+		{"", one + mac + "--wake-address=192.0.2.255:53", "^$", "port 7 or 9"},
+		{"", one + mac + "--wake-address=255.255.255.255", "^$", "is not valid"},
+	} {
+		manifest, notes := dryRun(t, tt.inventory, strings.Fields(tt.flags+" --ssh-secret=key")...)
+		require.Regexp(t, tt.notes, notes, tt.flags)
+		if require.Regexp(t, tt.manifest, manifest, notes); tt.manifest == "" {
+			require.Contains(t, manifest, "name: ws-2")
+			require.NotContains(t, manifest, "wakeOnLAN")
+		}
+	}
+}
