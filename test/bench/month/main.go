@@ -28,6 +28,10 @@ func main() {
 	flags.BoolVar(&o.Faults, "faults", false, "have calls fail, child clusters go away and controllers die")
 	flags.StringVar((*string)(&o.AfterReclaim), "after-reclaim", "", "spec.afterReclaim; empty: the product's default")
 	flags.StringVar(&o.Trace, "trace", "", "print the story of one machine, ws-01 for example")
+	flags.BoolVar(&o.wake, "wake", false, "set spec.wakeOnLAN")
+	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "set spec.lendWhileLocked")
+	flags.DurationVar(&o.suspendAfter, "suspend-after", 0, "idle time after which desktops suspend; 0: never")
+	flags.Float64Var(&o.neverClose, "never-close", 0, "share of the owners who never close the program, 0 to 1")
 	_ = flags.Parse(os.Args[1:]) // it exits
 	os.Args = os.Args[:1]        // package testing has flags of its own
 	ctrl.SetLogger(logr.Discard())

@@ -22,8 +22,11 @@ const attentive = 6 * time.Minute
 // options are what a month depends on.
 type options struct {
 	sim.Options
-	name           string
-	machines, days int
+	office
+	// wake and whileLocked set spec.wakeOnLAN and spec.lendWhileLocked.
+	wake, whileLocked bool
+	name              string
+	machines, days    int
 	// AfterReclaim and ReturnAfter are those of every ScheduledMachine; empty is the default.
 	AfterReclaim v1alpha1.AfterReclaim
 	ReturnAfter  string
@@ -51,7 +54,7 @@ func simulateSeeds(t *testing.T, o options, seeds int) []report {
 			t.Run(fmt.Sprint("seed ", seeded.Seed), func(t *testing.T) {
 				t.Parallel()
 				r := simulate(t, seeded)
-				fmt.Printf("%s%s%sidle and not lent, by phase: %v\n\n", r.Story, header, r.row(t.Name()), r.Unused)
+				fmt.Printf("%s%s%snot lent, by phase: %v\n\n", r.Story, header, r.row(t.Name()), r.Unused)
 				reports[i] = r
 			})
 		}
@@ -88,10 +91,16 @@ func (m *month) populate() {
 		h := m.w.Add(fmt.Sprintf("ws-%02d", i+1), func(sm *v1alpha1.ScheduledMachine) {
 			sm.Spec.Schedule, sm.Spec.ReturnAfter = schedule(), m.ReturnAfter
 			sm.Spec.AfterReclaim = cmp.Or(m.AfterReclaim, sm.Spec.AfterReclaim)
+			sm.Spec.LendWhileLocked = m.whileLocked
+			if m.wake {
+				sim.WakeOnLAN(sm)
+			}
 		})
+		h.SuspendAfter = m.suspendAfter
 		h.PowerOff()
 		m.hosts = append(m.hosts, h)
 		m.owners[h] = &owner{m: m, h: h, dice: rand.New(rand.NewPCG(m.Seed, uint64(i))), booked: time.Now()}
+		m.owners[h].neverCloses = float64(i) < m.neverClose*float64(m.machines)
 		m.owners[h].plan()
 	}
 }
@@ -122,6 +131,10 @@ func (m *month) turn() {
 	}
 }
 
+func (m *month) mayWake(sm *v1alpha1.ScheduledMachine) bool {
+	return m.wake && open(time.Now()) && !sm.Status.Reclaim.Holds() && (sm.Status.Wake == nil || !sm.Status.Wake.Refused)
+}
+
 // Still reports whether the controller waits for nothing but the schedule, the end of a hold, or a
 // host that is off.
 func (m *month) Still(h *sim.Host) bool {
@@ -131,10 +144,10 @@ func (m *month) Still(h *sim.Host) bool {
 	}
 	switch remote := h.RemoteMachine(); {
 	case !h.On():
-		return true
+		return !m.mayWake(h.SM())
 	case h.Phase() == v1alpha1.PhasePending:
 		// The host refuses until the program is closed. The controller has to have seen that once.
-		return h.Runs(sim.Program) && remote != nil && remote.GetAnnotations()[v1alpha1.JoinAttemptAnnotation] != ""
+		return h.Runs(sim.Program) && !h.Tolerates(sim.Program) && remote != nil && remote.GetAnnotations()[v1alpha1.JoinAttemptAnnotation] != ""
 	}
 	return slices.Contains([]v1alpha1.Phase{v1alpha1.PhaseActive, v1alpha1.PhaseInactive, v1alpha1.PhaseDisabled}, h.Phase())
 }

@@ -22,6 +22,16 @@ func TestMonth_KeepsInvariants(t *testing.T) {
 	require.Greater(t, r.Lent, r.Idle*3/4)
 }
 
+func TestMonth_FieldsLendTheNightOfDesktopsThatSuspend(t *testing.T) {
+	t.Parallel()
+	o := options{Options: sim.Options{Seed: 1}, office: office{suspendAfter: 20 * time.Minute, neverClose: 1}, machines: 3, days: 3}
+	require.Zero(t, simulate(t, o).NightLent)
+	o.wake, o.whileLocked = true, true
+	r := simulate(t, o)
+	require.Greater(t, r.NightLent, r.Night/2)
+	require.Less(t, r.Harm, time.Minute)
+}
+
 func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
 	t.Parallel()
 	run := func(seed uint64) report {
@@ -48,6 +58,6 @@ func TestIncident_OwnerIsProtectedAndMachineComesBack(t *testing.T) {
 }
 
 func TestReport_ShowsSharesAndMeans(t *testing.T) {
-	r := report{Machines: 100, Idle: 400 * time.Hour, Lent: 396 * time.Hour, Harm: 20 * time.Minute, Joins: 1000, Reclaims: 100, Out: map[string]int{"stuck": 25}}
-	require.Equal(t, "| as installed | 99.0 % | 20 | 25 %: stuck | 10.0 | 1.0 |\n", r.row("as installed"))
+	r := report{Machines: 100, Night: 800 * time.Hour, NightLent: 396 * time.Hour, Idle: 400 * time.Hour, Lent: 396 * time.Hour, Harm: 20 * time.Minute, Joins: 1000, Reclaims: 100, Out: map[string]int{"stuck": 25}}
+	require.Equal(t, "| as installed | 49.5 % | 99.0 % | 20 | 25 %: stuck | 10.0 | 1.0 |\n", r.row("as installed"))
 }

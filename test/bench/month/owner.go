@@ -24,11 +24,11 @@ const (
 
 // owner is a person. Their days depend on the seed alone, not on what the controller does.
 type owner struct {
-	m       *month
-	h       *sim.Host
-	dice    *rand.Rand
-	present bool
-	// opened is when the program was started last, booked when the account was updated last.
+	m                    *month
+	h                    *sim.Host
+	dice                 *rand.Rand
+	present, neverCloses bool
+	// opened is when the owner last started the program or returned to it, booked when the account was updated last.
 	opened, booked time.Time
 	// returns is the end of the last hold.
 	returns time.Time
@@ -73,7 +73,7 @@ func (o *owner) visit(comes, leaves time.Time) {
 		o.attend(true)
 	})
 	w.At(opens, o.startProgram)
-	if !o.happens(leaveOpen) {
+	if !o.happens(leaveOpen) && !o.neverCloses {
 		w.At(closes, func() { o.h.Close(sim.Program) })
 	}
 	w.At(leaves.Add(11*time.Minute), o.h.Resume) // the controller acts after ten silent minutes
@@ -91,7 +91,14 @@ func (o *owner) visit(comes, leaves time.Time) {
 func (o *owner) attend(present bool) {
 	o.m.Changing(o.h)
 	o.present = present
-	o.h.Note("owner: present=%t", present)
+	if !present {
+		o.h.Lock()
+		return
+	}
+	if o.h.Tolerates(sim.Program) {
+		o.opened = time.Now()
+	}
+	o.h.Unlock()
 }
 
 func (o *owner) startProgram() {

@@ -21,10 +21,10 @@ var assumptions string
 const legend = `
 - *Harvest* counts only hours in which a workstation is on and the listed program is closed, while
   its owner is away and the schedule is open. It is the share of those in which the Node took pods
-  and the agent was armed. Hours in which a host is off or asleep, or the program is left open, are
-  not lent and not counted, so the lent share of a whole night is far lower.
+  and the agent was armed. It shows what holds and joins cost, not what a fleet yields.
 - *Harm* is the time in which pods ran beside the owner's program (from the sixth second on), or
-  outside the schedule and its grace period, on all machines together.
+  outside the schedule and its grace period, on all machines together. A program that is left open
+  at a locked desk does not count if the machine is lent while locked.
 - A machine is *out for good* if it is disabled at the end, or is not lent within three more days
   on which its host is on and idle.
 `
@@ -33,7 +33,7 @@ const legend = `
 func writePage(t *testing.T, out string) {
 	page := strings.Join([]string{
 		"<!-- Written by `make month`. -->", "# A simulated month", "",
-		figures(t, 50), invariants(t, 10, 10), breakdowns(t), assumptions,
+		wholeNight(t, 15), figures(t, 20), invariants(t, 10, 10), breakdowns(t), assumptions,
 	}, "\n")
 	if !t.Failed() { // figures of a broken run are not kept
 		require.NoError(t, os.WriteFile(out, []byte(page), 0o600))
@@ -41,7 +41,7 @@ func writePage(t *testing.T, out string) {
 }
 
 func figures(t *testing.T, machines int) string {
-	text := fmt.Sprintf("%d workstations, four weeks. The owners behave the same in every row.\n\n%s", machines, header)
+	text := fmt.Sprintf("## After a reclaim\n%d workstations of the first office, four weeks, without the two fields. The owners behave the same\nin every row.\n\n%s", machines, header)
 	for _, o := range []options{
 		{name: "as installed"},
 		{name: "`returnAfter: 4h`", ReturnAfter: "4h"},

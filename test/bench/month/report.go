@@ -20,7 +20,9 @@ type report struct {
 	// Idle is the time in which machines could have been lent, Lent the part in which they were;
 	// Harm is the time in which pods ran beside an owner's program, or outside the schedule.
 	Idle, Lent, Harm time.Duration
-	// Unused is the idle time in which machines were not lent, by phase.
+	// Night is all the time with the schedule open and the owner away, NightLent its lent part.
+	Night, NightLent time.Duration
+	// Unused is the part of Night in which machines were not lent, by phase.
 	Unused          map[v1alpha1.Phase]time.Duration
 	Machines        int
 	Joins, Reclaims int
@@ -30,7 +32,9 @@ type report struct {
 	Story string
 }
 
-const header = "| settings | harvest (host on, program closed) | harm, in minutes | machines out for good, and why | joins per machine | reclaims per machine |\n|---|---|---|---|---|---|\n"
+const header = "| settings | lent, of all hours | harvest (host on, program closed) | harm, in minutes | machines out for good, and why | joins per machine | reclaims per machine |\n|---|---|---|---|---|---|---|\n"
+
+func (r report) share() float64 { return 100 * r.NightLent.Hours() / r.Night.Hours() }
 
 func (r report) row(name string) string {
 	perMachine := func(count int) float64 { return float64(count) / float64(r.Machines) }
@@ -38,7 +42,7 @@ func (r report) row(name string) string {
 	for _, cause := range slices.Sorted(maps.Keys(r.Out)) {
 		out = append(out, fmt.Sprintf("%.0f %%: %s", 100*perMachine(r.Out[cause]), cause))
 	}
-	return fmt.Sprintf("| %s | %.1f %% | %.0f | %s | %.1f | %.1f |\n", name, 100*r.Lent.Hours()/r.Idle.Hours(), r.Harm.Minutes(),
+	return fmt.Sprintf("| %s | %.1f %% | %.1f %% | %.0f | %s | %.1f | %.1f |\n", name, r.share(), 100*r.Lent.Hours()/r.Idle.Hours(), r.Harm.Minutes(),
 		cmp.Or(strings.Join(out, "; "), "none"), perMachine(r.Joins), perMachine(r.Reclaims))
 }
 
@@ -54,23 +58,29 @@ func (m *month) Changing(h *sim.Host) {
 	}
 	from, passed := o.booked, time.Since(o.booked)
 	o.booked = time.Now()
-	if passed == 0 || !h.On() {
-		return
-	}
-	if open(from) && !o.present && !h.Runs(sim.Program) {
-		r.Idle += passed
-		if h.Armed() && h.Schedulable() {
-			r.Lent += passed
-		} else {
-			r.Unused[h.Phase()] += passed
-		}
+	if open(from) && !o.present {
+		r.bookNight(h, passed)
 	}
 	switch {
-	case h.Containers() == 0:
+	case !h.On() || h.Containers() == 0:
 	case m.ClosedFor(from) >= grace:
 		r.Harm += passed
-	case h.Runs(sim.Program):
+	case h.Runs(sim.Program) && !h.Tolerates(sim.Program):
 		r.Harm += max(0, min(passed, time.Since(o.opened)-promised))
+	}
+}
+
+// bookNight books time in which the schedule was open and the owner away.
+func (r *report) bookNight(h *sim.Host, passed time.Duration) {
+	var lent time.Duration
+	if h.On() && h.Armed() && h.Schedulable() {
+		lent = passed
+	} else if passed > 0 {
+		r.Unused[h.Phase()] += passed
+	}
+	r.Night, r.NightLent = r.Night+passed, r.NightLent+lent
+	if h.On() && !h.Runs(sim.Program) {
+		r.Idle, r.Lent = r.Idle+passed, r.Lent+lent
 	}
 }
 
@@ -94,6 +104,7 @@ func (m *month) callBack(stuck map[string]int) {
 	for _, h := range out {
 		h.Close(sim.Program)
 		h.PowerOn()
+		h.Unlock() // or the desktop would suspend
 	}
 	for hour := 0; hour < 72 && len(out) > 0; hour++ {
 		m.w.Pass(time.Hour)
