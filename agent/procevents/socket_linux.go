@@ -136,12 +136,13 @@ func await(fd, wake int32, d time.Duration) error {
 	return nil
 }
 
-// Nap waits without telling the runtime, which would otherwise wake its monitor thread at each event.
+// Nap waits without involving the runtime, which would otherwise wake its monitor thread at each event.
 // No other goroutine may get a processor meanwhile, so those that can run go first.
 func (s *socket) Nap(d time.Duration) {
 	runtime.Gosched()
 	_ = s.raw.Control(func(fd uintptr) {
 		file, t := unix.PollFd{Fd: int32(fd), Events: unix.POLLIN}, unix.NsecToTimespec(d.Nanoseconds())
+		//nolint:gosec // the kernel uses the pointers only during the call
 		_, _, _ = unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&file)), 1, uintptr(unsafe.Pointer(&t)), 0, 0, 0)
 	})
 }
