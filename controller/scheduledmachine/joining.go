@@ -87,6 +87,7 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope, object *uns
 	}
 	if reason, refused := k0smotron.JoinRefusal(failure); refused {
 		result.reason, result.message = v1alpha1.ReasonHostRefuses, refusalMessage(reason)
+		s.programRuns = reason == k0smotron.ProgramRuns
 	} else {
 		s.joinFailure = k0smotron.ExplainFailure(failure)
 	}

@@ -39,8 +39,9 @@ type scope struct {
 	host     hostprobe.Verdict // by probeHost
 	taintErr error             // by planTaints and applyTaints
 	drained  metrics.Drain     // by drain, when it ends
-	// joinFailure is the likely cause of a failed join, by handleFailedJoin.
+	// By handleFailedJoin: the likely cause of a failed join, and whether a listed program prevents it.
 	joinFailure string
+	programRuns bool
 	// confirmed are the types of the conditions that were passed to confirm.
 	confirmed []string
 	// finished reports whether the status must not be written any more.

@@ -85,12 +85,19 @@ func (s *scope) updateWakeRecord() {
 	}
 	record := *cmp.Or(status.Wake, &v1alpha1.WakeStatus{})
 	if answers {
-		refused := s.waiting.reason == v1alpha1.ReasonHostRefuses || record.Refused && !s.facts().joined
-		record = v1alpha1.WakeStatus{Woken: record.Woken + min(record.Attempts, 1), Refused: refused}
+		woken := record.Woken + min(record.Attempts, 1)
+		record = v1alpha1.WakeStatus{Woken: woken, Refused: s.wouldRefuseAgain(woken) || record.Refused && !s.facts().joined}
 	}
 	if status.Wake = nil; record != (v1alpha1.WakeStatus{}) {
 		status.Wake = &record
 	}
+}
+
+// wouldRefuseAgain reports whether the host refuses, and waking it later is of no use. With
+// lendWhileLocked, a program of an owner who works late does not keep the host out once it is woken.
+func (s *scope) wouldRefuseAgain(woken int32) bool {
+	worksLate := s.sm.Spec.LendWhileLocked && s.programRuns && woken == 0
+	return s.waiting.reason == v1alpha1.ReasonHostRefuses && !worksLate
 }
 
 func (s *scope) wakeRecordExpired() bool {

@@ -689,7 +689,8 @@ spec:
               wakeOnLAN:
                 description: |-
                   wakeOnLAN has the controller wake a host that is due and does not answer over SSH. A host that
-                  is held out, is disabled, or has refused to join since the schedule opened is not woken.
+                  is held out, is disabled, or has refused to join since the schedule opened is not woken. With
+                  lendWhileLocked, a refusal because of a program counts only after the host was woken.
                 properties:
                   address:
                     description: |-
@@ -2025,7 +2026,8 @@ spec:
               wakeOnLAN:
                 description: |-
                   wakeOnLAN has the controller wake a host that is due and does not answer over SSH. A host that
-                  is held out, is disabled, or has refused to join since the schedule opened is not woken.
+                  is held out, is disabled, or has refused to join since the schedule opened is not woken. With
+                  lendWhileLocked, a refusal because of a program counts only after the host was woken.
                 properties:
                   address:
                     description: |-

@@ -94,6 +94,22 @@ func TestWake_LeavesAHostOffThatIsNotDue(t *testing.T) {
 	}
 }
 
+func TestWake_OwnerWhoWorksLateKeepsTheHostUnlessItIsLentWhileLocked(t *testing.T) {
+	for _, whileLocked := range []bool{false, true} {
+		sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+			h := w.Host("ws-1")
+			h.Unlock()
+			h.Start(sim.Program)
+			w.Add("ws-1", sim.WakeOnLAN, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.LendWhileLocked = whileLocked })
+			w.Pass(10 * time.Minute)
+			h.Lock()
+			h.Sleep()
+			w.Pass(2 * time.Hour)
+			require.Equal(t, whileLocked, h.On())
+		})
+	}
+}
+
 func TestWake_HostThatRefusesIsLeftAsleepUntilTheNextOpening(t *testing.T) {
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
 		h := w.Host("ws-1")

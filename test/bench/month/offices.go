@@ -56,10 +56,9 @@ lent host awake. Waking never fails here, so the last two columns are upper boun
 			assert.Empty(t, r.Out, office.title)
 		}
 		b.WriteString("\n")
+		assert.GreaterOrEqual(t, row[len(row)-1].share(), 90.0, office.title)
 	}
 	return b.String() + `
-With both fields, most of the rest is the hold after a reclaim, and hosts that refuse because their
-owner still works when the schedule opens. If the owner then switches off or suspends before the host
-has joined, it is [not woken](../night.md#wake-hosts) in that night or weekend.
+The rest includes the hold after a reclaim, and the [pause](../night.md#wake-hosts) before a host is woken.
 `
 }
