@@ -349,8 +349,8 @@ spec:
               lendWhileLocked:
                 description: |-
                   lendWhileLocked lets the host join although programs of killIfCommands run, while all its local
-                  sessions are locked and no user is logged in over the network. Unlocking, logging in or a new
-                  start of a listed program then reclaims the machine. Default: false.
+                  sessions are locked and no user is logged in over the network. Unlocking or logging in while
+                  such a program runs reclaims the machine, and so does a new start of one. Default: false.
                 type: boolean
               machineTemplate:
                 description: machineTemplate adds labels, annotations and a version
@@ -1686,8 +1686,8 @@ spec:
               lendWhileLocked:
                 description: |-
                   lendWhileLocked lets the host join although programs of killIfCommands run, while all its local
-                  sessions are locked and no user is logged in over the network. Unlocking, logging in or a new
-                  start of a listed program then reclaims the machine. Default: false.
+                  sessions are locked and no user is logged in over the network. Unlocking or logging in while
+                  such a program runs reclaims the machine, and so does a new start of one. Default: false.
                 type: boolean
               machineTemplate:
                 description: machineTemplate adds labels, annotations and a version
