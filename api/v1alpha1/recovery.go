@@ -32,7 +32,8 @@ const (
 )
 
 // AgentCheck returns what the Node needs to take pods. An unknown value of AgentCheckAnnotation
-// counts as AgentCheckAuto; known is then false.
+// counts as AgentCheckAuto; known is then false. With spec.lendWhileLocked, AgentCheckAuto becomes
+// AgentCheckStrict, because only the agent notices the owner's return to a program that is open.
 func (sm *ScheduledMachine) AgentCheck() (check string, known bool) {
 	value := strings.ToLower(strings.Trim(sm.Annotations[AgentCheckAnnotation], " \t\r\n\"'"))
 	switch {
@@ -41,7 +42,11 @@ func (sm *ScheduledMachine) AgentCheck() (check string, known bool) {
 	case value == AgentCheckOff || value == AgentCheckStrict || value == AgentCheckOwnList || value == AgentCheckCurrentList:
 		return value, true
 	}
-	return AgentCheckAuto, value == "" || value == AgentCheckAuto
+	known = value == "" || value == AgentCheckAuto
+	if sm.Spec.LendWhileLocked {
+		return AgentCheckStrict, known
+	}
+	return AgentCheckAuto, known
 }
 
 // Conditions of a machine that cannot be lent although its schedule is open.

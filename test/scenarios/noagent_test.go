@@ -124,6 +124,7 @@ func TestNoAgent_ClusterWithoutInstallerRequiresNone(t *testing.T) {
 func TestNoAgent_ClusterWithoutInstallerStillRequiresOne(t *testing.T) {
 	each(t, map[string]func(desk){
 		"with the strict check":          func(d desk) { d.Edit(withAgentCheck("strict")) },
+		"with lendWhileLocked":           func(d desk) { d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.LendWhileLocked = true }) },
 		"if DaemonSets cannot be listed": func(d desk) { d.forbid("list DaemonSet") },
 		"after an agent has reported":    func(d desk) { d.annotateNode(reclaim.AnnotationAgentState, `{"state":"standby"}`) },
 	}, func(t *testing.T, d desk, _ string, change func(desk)) {
