@@ -82,7 +82,10 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 	if err != nil {
 		return nil, err
 	}
-	if err := model.Use(o.sources); err != nil {
+	if cmd.Flags().Changed("lend-while-locked") { // false also replaces the model's value
+		err = model.Set(map[string]any{"lendWhileLocked": o.whileLocked})
+	}
+	if err := cmp.Or(err, model.Use(o.sources)); err != nil {
 		return nil, err
 	}
 	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), model.Warnings(len(found.Hosts)))

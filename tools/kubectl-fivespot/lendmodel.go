@@ -25,12 +25,7 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 	if err != nil {
 		return model, err
 	}
-	var whileLocked any // nil keeps the model's
-	if o.whileLocked {
-		whileLocked = true
-	}
 	err = model.Set(map[string]any{
-		"lendWhileLocked":            whileLocked,
 		"clusterName":                strings.ToLower(inventory.Clean(o.cluster)),
 		"bootstrapSpec.spec.version": lend.K0sVersion(inventory.Clean(o.k0sVersion)),
 		"killIfCommands":             o.entries(),

@@ -19,6 +19,7 @@ func TestLend_ReadsMACAddressesInTheUsualSpellings(t *testing.T) {
 func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 	const one, mac = "ws-2 --address=ws-2.test ", "--mac-address=3c:52:82:0a:1b:2c "
 	model := like(t, "\n  clusterName:", "\n  wakeOnLAN: {macAddress: 02-00-00-00-00-01, address: 192.0.2.255}\n  clusterName:")
+	locked := like(t, "\n  clusterName:", "\n  lendWhileLocked: true\n  clusterName:")
 	for _, tt := range []struct{ inventory, flags, manifest, notes string }{
 		{"", one + mac + "--wake-address=192.0.2.255:7 --lend-while-locked", `(?s)lendWhileLocked: true.*port: 7`, "^$"},
 		{"name,ip,mac,WoL address\nws-2,ws-2.test,3c52820a1b2c,192.0.2.255", "", "macAddress", `wake-address="WoL address"`},
@@ -26,6 +27,12 @@ func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 		{"name,ip,mac\nws-2,ws-2.test,n/a", "--wake-address=192.0.2.255", "", "stdin:2: ws-2 has no mac-address, and is not woken"},
 		{"", one + model, "", "spec.wakeOnLAN is not copied"},
 		{"name,ip,mac\nws-2,ws-2.test,3c:52:82:0a:1b", "--wake-address=192.0.2.255", "^$", `stdin:2: mac-address "3c:52:82:0a:1b" is not valid`},
+		{"name,ip,mac\nws-2,ws-2.test,100.100.100.100", "--wake-address=192.0.2.255", "^$", "is not valid"},
+		{"name,ip,mac\nws-2,ws-2.test,24681357902.0", "--wake-address=192.0.2.255", "^$", "is not valid"},
+		{"name,ip,mac\nws-2,ws-2.test,3c52820a1b2c\nws-3,ws-3.test,3C52820A1B2C", "--wake-address=192.0.2.255", "^$", "stdin:3: ws-3 has the mac-address of ws-2"},
+		{"name,ip,mac,note\nws-2,ws-2.test,3c52820a1b2c,\"big\nws-3,ws-3.test,3c52820a1b2d,", "--wake-address=192.0.2.255", "^$", "close its quotation mark"},
+		{"", one + locked, "lendWhileLocked: true", "^$"},
+		{"", one + locked + " --lend-while-locked=false", "lendWhileLocked: false", "^$"},
 		{twoHosts, mac, "^$", "--mac-address fits one host"},
 		{"", one + mac, "^$", "ws-2 has no wake-address"},
 		{"", one + "--wake-address=192.0.2.255", "^$", "give --mac-address"},

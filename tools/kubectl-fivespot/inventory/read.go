@@ -149,7 +149,7 @@ func (f *file) readRow(cells []string) error {
 // closed would otherwise hide all following hosts.
 func (f *file) containsRow(cell string) bool {
 	return slices.ContainsFunc(strings.Split(cell, "\n")[1:], func(line string) bool {
-		_, err := New(f.header.fields(strings.Split(line, string(f.rows.Comma))), nil)
+		_, err := New(f.header.fields(strings.Split(line, string(f.rows.Comma))), f.defaults)
 		return err == nil
 	})
 }

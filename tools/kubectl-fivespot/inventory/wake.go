@@ -42,6 +42,9 @@ func parseMAC(text string) (net.HardwareAddr, bool) {
 		if len(groups) == 6 && len(group) == 1 {
 			groups[i] = "0" + group
 		}
+		if digits := len(groups[i]); digits%2 != 0 || digits*len(groups) != 12 { // an IP address or a decimal number
+			return nil, false
+		}
 	}
 	mac, err := hex.DecodeString(strings.Join(groups, ""))
 	return mac, err == nil && len(mac) == 6 && mac[0]%2 == 0 && cmp.Or(mac...) != 0

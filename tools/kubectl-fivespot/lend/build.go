@@ -51,7 +51,7 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 	}
 	var machines []*Machine
 	var errs []error
-	names, endpoints := map[string]bool{}, map[string]string{}
+	names, endpoints, cards := map[string]bool{}, map[string]string{}, map[string]string{}
 	keys := map[string]func() ([]byte, error){} // a pipe can be read only once
 	for _, host := range hosts {
 		if keys[host.KeyFile] == nil {
@@ -65,8 +65,12 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 			errs = append(errs, fmt.Errorf("%s%s is listed twice; remove or rename one", host.Origin, host.Name))
 		case endpoints[machine.endpoint()] != "":
 			errs = append(errs, fmt.Errorf("%s%w", host.Origin, machine.sameAddress(endpoints[machine.endpoint()])))
+		case host.Wake != nil && cards[host.Wake.MACAddress] != "":
+			errs = append(errs, fmt.Errorf("%s%s has the %s of %s, and would wake that host; correct one",
+				host.Origin, host.Name, inventory.MAC, cards[host.Wake.MACAddress]))
 		default:
 			names[host.Name], endpoints[machine.endpoint()] = true, host.Name
+			cards[machine.Field("wakeOnLAN.macAddress")] = host.Name
 			machines = append(machines, machine)
 		}
 	}
