@@ -93,7 +93,7 @@ func (s *scope) updateWakeRecord() {
 	}
 }
 
-// wouldRefuseAgain reports whether the host refuses, and waking it later is of no use. With
+// wouldRefuseAgain reports whether the host refuses, and would also do so after it is woken. With
 // lendWhileLocked, a program of an owner who works late does not keep the host out once it is woken.
 func (s *scope) wouldRefuseAgain(woken int32) bool {
 	worksLate := s.sm.Spec.LendWhileLocked && s.programRuns && woken == 0
