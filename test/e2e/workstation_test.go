@@ -26,16 +26,19 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 	s.onHost("/opt/test/owner.sh")
 	all, persistent := s.state("all"), s.state("")
 	s.runSteps([]step{
+		{"it may suspend while it is locked and not lent", (*environment).leavesAnIDEAtALockedDesk},
 		{"it joins with the lowest priority and keeps no token", (*environment).joinsAsAGuest},
+		{"it stays awake while it is locked and lent", (*environment).staysAwake},
+		{"a helper of the IDE and a restart of the agent change nothing", (*environment).toleratesAHelper},
 		{"pods reach the LAN but no file or network of the owner", (*environment).isIsolated},
 		{"the owner's networks and settings work as before", (*environment).keepsTheOwnersNetworks},
 		{"a pod that allocates all memory is ended", (*environment).keepsTheOwnersMemory},
-		{"a reclaim leaves it and a mounted volume as they were", func(s *environment) {
+		{"unlocking leaves it and a mounted volume as they were", func(s *environment) {
 			s.onHost("sh", "-c", "mkdir /var/lib/k0s/kubelet/volume && mount --no-mtab --bind /srv/volume /var/lib/k0s/kubelet/volume")
-			s.onHost("systemctl", "start", "owner")
+			s.leavesOnUnlock()
 			s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
 			s.awaitCleanHost()
-			s.onHost("systemctl", "stop", "owner", "large")
+			s.onHost("systemctl", "stop", "ide", "large")
 			s.requireState(all, "all")
 		}},
 		{"it stays lent after a reboot", func(s *environment) { s.staysAfterAReboot(workstation) }},
@@ -92,7 +95,7 @@ func (s *environment) requireState(before sets.Set[string], scope string) {
 
 func (s *environment) joinsAsAGuest() {
 	s.lendWith(func(spec *v1alpha1.ScheduledMachineSpec) {
-		spec.KillIfCommands, spec.HostIsolation = []string{"java"}, v1alpha1.HostIsolationFull
+		spec.KillIfCommands, spec.LendWhileLocked, spec.HostIsolation = []string{"java"}, true, v1alpha1.HostIsolationFull
 	})
 	s.await("the agent is armed", s.armed)
 	s.requireIdle()
@@ -120,6 +123,7 @@ func (s *environment) staysAfterAReboot(workstation *vm.VM) {
 	s.await("the agent is armed", s.armed)
 	s.applyShellPod("sleeper", "exec sleep infinity") // as process 1, it ignores SIGTERM
 	s.await("the pod runs", func() bool { return s.podStatus("sleeper").Phase == corev1.PodRunning })
+	s.maySuspend() // the desk is unlocked
 	before := s.node()
 	s.shutDown(workstation, "shutdown with a pod that sleeps")
 	workstation.Start()
@@ -129,6 +133,7 @@ func (s *environment) staysAfterAReboot(workstation *vm.VM) {
 		return n.Status.NodeInfo.BootID != before.Status.NodeInfo.BootID && s.onHost("sh", "-c", "pgrep -x idler; true") != "" && s.armed()
 	})
 	require.Equal(s, before.UID, s.node().UID)
+	s.staysAwake() // there is no session
 	s.requireIdle()
 }
 

@@ -39,6 +39,10 @@ for number in 1 2; do
 done
 iptables --policy FORWARD DROP
 
+# A graphical session, which is not locked.
+printf 'auth required pam_permit.so\naccount required pam_permit.so\nsession required pam_systemd.so class=user type=wayland\n' >/etc/pam.d/desk
+systemd-run --unit=desk --service-type=exec --uid=daemon --property=PAMName=desk sleep infinity
+
 # Holds 2 GiB, because nothing reads the rest of the block.
 systemd-run --unit=large --slice=user.slice --service-type=notify --property=NotifyAccess=all --property=TimeoutStartSec=infinity \
   sh -c 'dd if=/dev/zero bs=2G iflag=fullblock | { head -c1 >/dev/null; systemd-notify --ready; sleep infinity; }'

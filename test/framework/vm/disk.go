@@ -18,7 +18,7 @@ import (
 // booted is printed on the console when the SSH server has started.
 const booted = "workstation-has-booted"
 
-// settings returns the files for the network and the SSH server. In QEMU's emulated network,
+// settings returns the files for the network, the SSH server and logind. In QEMU's emulated network,
 // 10.0.2.15 is the workstation and 10.0.2.2 is the loopback interface of this machine.
 func (v *VM) settings() map[string]string {
 	const units = "etc/systemd/system/"
@@ -29,8 +29,11 @@ func (v *VM) settings() map[string]string {
 		"etc/ssh/test_host": string(v.options.Key),
 		"etc/ssh/test_keys": string(ssh.MarshalAuthorizedKey(v.signer.PublicKey())),
 		"etc/ssh/test_config": "HostKey /etc/ssh/test_host\nAuthorizedKeysFile /etc/ssh/test_keys\nPermitRootLogin yes\nPidFile none\n" +
-			"KexAlgorithms curve25519-sha256\nPerSourcePenalties no\n",
-		units + "multi-user.target.d/test.conf": "[Unit]\nWants=test-network.service test-api.socket test-ssh.service\n",
+			"KexAlgorithms curve25519-sha256\nPerSourcePenalties no\nUsePAM yes\n",
+		"etc/pam.d/sshd": "auth required pam_permit.so\naccount required pam_permit.so\nsession required pam_systemd.so\n",
+		// logind decides on a suspend as usual, but the workstation stays on.
+		units + "systemd-suspend.service.d/test.conf": "[Service]\nExecStart=\nExecStart=true\n",
+		units + "multi-user.target.d/test.conf":       "[Unit]\nWants=test-network.service test-api.socket test-ssh.service\n",
 		units + "test-network.service": "[Unit]\nBefore=network-online.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\n" +
 			"ExecStart=modprobe virtio_net\nExecStart=ip address add 10.0.2.15/24 dev eth0\nExecStart=ip link set eth0 up\n",
 		units + "test-api.socket":  "[Socket]\nListenStream=127.0.0.1:" + v.options.APIPort + "\n",

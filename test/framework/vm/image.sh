@@ -3,7 +3,7 @@
 # creates them in the user's cache directory, which needs root and a Debian mirror.
 set -euo pipefail
 
-system=systemd,systemd-sysv,dbus,udev,linux-image-cloud-amd64,apparmor,openssh-server,curl,procps,kmod
+system=systemd,systemd-sysv,libpam-systemd,dbus,udev,linux-image-cloud-amd64,apparmor,openssh-server,curl,procps,kmod
 node=containerd,runc,iproute2,iptables,nftables
 owner=podman,netavark,etcd-server,gcc,make
 
@@ -21,9 +21,9 @@ create() {
   systemctl --root="$root" mask timers.target getty.target ssh.service e2scrub_reap.service \
     podman{,-auto-update,-restart,-clean-transient}.service netavark-{dhcp-proxy,firewalld-reload}.service
   # Each of these costs an emulated boot or daemon-reload up to some seconds, and has nothing to do.
-  systemctl --root="$root" mask systemd-{udevd,udev-trigger,udev-load-credentials,logind,random-seed,binfmt,pstore}.service \
+  systemctl --root="$root" mask systemd-{udevd,udev-trigger,udev-load-credentials,random-seed,binfmt,pstore}.service \
     systemd-tmpfiles-setup-dev{,-early}.service modprobe@.service sys-kernel-{config,debug,tracing}.mount dev-hugepages.mount \
-    systemd-udevd-{control,kernel}.socket
+    systemd-udevd-{control,kernel}.socket user@.service
   for generator in "$root"/usr/lib/systemd/system-generators/*; do
     ln -s /dev/null "$root/etc/systemd/system-generators/${generator##*/}"
   done
