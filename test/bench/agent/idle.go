@@ -26,8 +26,8 @@ const (
 func (b bench) idleCost() report.Section {
 	s := report.Section{
 		Title: "At rest",
-		How: "The agent is armed with process events on an idle machine. For comparison, a program only keeps its own Node in memory " +
-			"through client-go's typed client.",
+		How: "The agent is armed with process events on an idle machine. It has no connection to logind. " +
+			"For comparison, a program only keeps its own Node in memory through client-go's typed client.",
 		Columns: []string{"share of one processor", "RSS", "size of the binary"},
 	}
 	w := b.cluster()
