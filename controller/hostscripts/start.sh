@@ -62,9 +62,9 @@ check_k0s() {
     if has_credential; then
       return
     fi
-    check_service
     system sleep 0.25
   done
+  check_service
   if [ -n "$server" ] && is_unreachable "$server" && ! has_credential; then
     fail $NO_API_SERVER "the API server $server does not answer"
   fi

@@ -25,6 +25,7 @@ func TestStart_ExitStatusIsCauseOfFailure(t *testing.T) {
 		"no need to download":      {DownloadCommand, "install /bin/true k0s", "exit 6", "", 0},
 		"cgroup v1":                {StartedCommand, unit, "", "auto-restart", StatusCgroupV1},
 		"k0s exits":                {StartedCommand, unit + v2, "", "auto-restart", StatusK0sExits},
+		"k0s exits only once":      {StartedCommand, unit + v2, "", "$(if [ -e $0.ran ]; then echo running; else echo auto-restart; fi)", 0},
 		"no API server":            {StartedCommand, unit + token, "exit 7", "running", StatusNoAPIServer},
 		"a slow k0s":               {StartedCommand, unit + token, "", "running", 0},
 		"k0s has a proxy":          {StartedCommand, unit + token + "mkdir -p var/lib/k0s; echo x >var/lib/k0s/kubelet.conf", "exit 7", "running", 0},
@@ -38,7 +39,7 @@ func TestStart_ExitStatusIsCauseOfFailure(t *testing.T) {
 			h.program(t, "curl", test.curl)
 			h.program(t, "k0s", "rm etc/systemd/system/k0sworker.service")
 			h.program(t, "systemctl", "echo SubState="+test.state)
-			h.program(t, "sleep", "")
+			h.program(t, "sleep", "touch ${0%/*}/systemctl.ran")
 			status, output = h.sh(t, "-ec", "cd "+h.root+"; mkdir -p etc/systemd/system; "+test.prepare)
 			require.Zero(t, status, output)
 
