@@ -31,6 +31,8 @@ func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 		{"name,ip,mac\nws-2,ws-2.test,24681357902.0", "--wake-address=192.0.2.255", "^$", "is not valid"},
 		{"name,ip,mac\nws-2,ws-2.test,3c52820a1b2c\nws-3,ws-3.test,3C52820A1B2C", "--wake-address=192.0.2.255", "^$", "stdin:3: ws-3 has the mac-address of ws-2"},
 		{"name,ip,mac,note\nws-2,ws-2.test,3c52820a1b2c,\"big\nws-3,ws-3.test,3c52820a1b2d,", "--wake-address=192.0.2.255", "^$", "close its quotation mark"},
+		{"name,ip,mac\nws-2,192.0.2.4,3c52820a1b2c", "--wake-address=192.0.2.0/24", "address: 192.0.2.255", ""},
+		{"name,ip,mac\nws-2,198.51.100.4,3c52820a1b2c", "--wake-address=192.0.2.0/24", "^$", "stdin:2: 198.51.100.4 is not in the subnet"},
 		{"", one + locked, "lendWhileLocked: true", "^$"},
 		{"", one + locked + " --lend-while-locked=false", "lendWhileLocked: false", "^$"},
 		{twoHosts, mac, "^$", "--mac-address fits one host"},

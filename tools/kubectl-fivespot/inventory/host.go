@@ -73,7 +73,7 @@ func New(fields, defaults map[string]string) (Host, error) {
 	if h.Labels, err = labels.ConvertSelectorToLabelsMap(strings.ReplaceAll(f[Labels], ";", ",")); err != nil {
 		return h, fmt.Errorf("labels %.80q are not valid; write them like floor=2,team=a", f[Labels])
 	}
-	h.Wake, err = parseWake(f)
+	h.Wake, err = parseWake(f, h.Address)
 	return h, cmp.Or(h.validate(), err)
 }
 

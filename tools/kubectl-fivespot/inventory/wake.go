@@ -14,7 +14,7 @@ import (
 )
 
 // parseWake returns spec.wakeOnLAN, or nil for a host without a MAC address.
-func parseWake(f map[string]string) (*v1alpha1.WakeOnLAN, error) {
+func parseWake(f map[string]string, address string) (*v1alpha1.WakeOnLAN, error) {
 	if f[MAC] == "" {
 		return nil, nil
 	}
@@ -32,7 +32,17 @@ func parseWake(f map[string]string) (*v1alpha1.WakeOnLAN, error) {
 		return nil, fmt.Errorf("%s %.80q is not valid; give the host's IPv4 subnet or its broadcast address, with port 7 or 9 if any, "+
 			"for example 192.0.2.0/24 or 192.0.2.255:9", WakeAddress, f[WakeAddress])
 	}
+	if isOutside(address, target) {
+		return nil, fmt.Errorf("%s is not in the subnet %s; give its own in the column %s, or a broadcast address", address, target, WakeAddress)
+	}
 	return &v1alpha1.WakeOnLAN{MACAddress: mac.String(), Address: ip.String(), Port: number}, nil
+}
+
+// isOutside reports whether address is an IPv4 address, and subnet a subnet without it.
+func isOutside(address, subnet string) bool {
+	ip, _ := netip.ParseAddr(address)
+	prefix, err := netip.ParsePrefix(subnet)
+	return err == nil && ip.Is4() && !prefix.Contains(ip)
 }
 
 // parseMAC accepts the spellings of Linux, Windows, switches and BSD, which drops leading zeros.
