@@ -111,11 +111,15 @@ func (v *VM) CutPower() {
 // ShutDown shuts the workstation down in order, as for a reboot.
 func (v *VM) ShutDown() {
 	v.t.Helper()
-	_, _ = v.Output("systemctl", "reboot") // may end the connection
-	select {
-	case <-v.qemu.Ended():
-	case <-time.After(timeout):
-		require.FailNow(v.t, "the workstation does not shut down")
+	for limit := time.After(timeout); ; {
+		out, _ := v.Output("systemctl", "reboot") // may end the connection
+		select {
+		case <-v.qemu.Ended():
+			return
+		case <-limit:
+			require.FailNow(v.t, "the workstation does not shut down", out)
+		case <-time.After(30 * time.Second): // logind refuses while a suspend is in progress
+		}
 	}
 }
 
