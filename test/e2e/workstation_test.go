@@ -121,7 +121,8 @@ func (s *environment) keepsTheOwnersMemory() {
 func (s *environment) staysAfterAReboot(workstation *vm.VM) {
 	s.lendAgain()
 	s.await("the agent is armed", s.armed)
-	s.maySuspend() // the desk is unlocked
+	// The desk is unlocked.
+	s.maySuspend()
 	s.applyShellPod("sleeper", "exec sleep infinity") // as process 1, it ignores SIGTERM
 	s.await("the pod runs", func() bool { return s.podStatus("sleeper").Phase == corev1.PodRunning })
 	before := s.node()
