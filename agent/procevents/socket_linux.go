@@ -136,8 +136,8 @@ func await(fd, wake int32, d time.Duration) error {
 	return nil
 }
 
-// Nap waits without involving the runtime, which would otherwise wake its monitor thread at each event.
-// No other goroutine may get a processor meanwhile, so those that can run go first.
+// Nap uses a raw system call, because an ordinary one makes the Go runtime wake its sysmon thread for
+// each event. With GOMAXPROCS=1 a raw call blocks all other goroutines, so Nap yields first.
 func (s *socket) Nap(d time.Duration) {
 	runtime.Gosched()
 	_ = s.raw.Control(func(fd uintptr) {

@@ -43,8 +43,8 @@ func (r *Reconciler) handleNewNode(ctx context.Context, s *scope) {
 // fails. The returned function waits for both and can be called more than once.
 //
 // If the host's clean-up kills the pods, their deletes would only slow down the requests that start
-// it. They are then postponed until the function is called, or the head start is over. If
-// several machines leave at once, so is the cordon: on a deleted Node it costs no write.
+// it. They are then postponed until the function is called, at most for headStartLimit. During
+// concurrent removals the cordon is postponed too, because it needs no write once the Node is deleted.
 func (r *Reconciler) startClearing(ctx context.Context, s *scope) (wait func() error) {
 	if !s.onChild() {
 		return func() error { return nil }
