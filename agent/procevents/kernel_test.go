@@ -3,11 +3,13 @@ package procevents
 import (
 	"context"
 	"os/exec"
+	"runtime"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 
 	"5spot.finos.org/node-reclaim/agent/proctest"
 )
@@ -29,6 +31,11 @@ func TestNap_EndsAtAnEvent(t *testing.T) {
 	require.NoError(t, err)
 	defer c.Close()
 	require.NoError(t, exec.Command("/bin/true").Run())
+	// The runtime's preemption signal would end the nap, too. The locked thread ends with the test.
+	runtime.LockOSThread()
+	var preemption unix.Sigset_t
+	preemption.Val[0] = 1 << (unix.SIGURG - 1)
+	require.NoError(t, unix.PthreadSigmask(unix.SIG_BLOCK, &preemption, nil))
 	const long = 5 * time.Minute
 	began := time.Now()
 	c.wire.Nap(long)
