@@ -16,7 +16,7 @@ import (
 // next synchronization.
 func TestCommands_SurviveFlux(t *testing.T) {
 	var files []string
-	for _, pattern := range []string{"*.md", "../*.md", "../controller/*/*.go"} {
+	for _, pattern := range []string{"*.md", "*/*.md", "../*.md", "../controller/*/*.go"} {
 		found, err := filepath.Glob(pattern)
 		require.NoError(t, err)
 		files = append(files, slices.DeleteFunc(found, func(file string) bool { return strings.HasSuffix(file, "_test.go") })...)

@@ -25,7 +25,7 @@ func TestNames_HaveOneAnchor(t *testing.T) {
 			constants(t, "../api/v1alpha1/*.go", "Reason"),
 			constants(t, "../api/v1alpha1/*.go", "Condition"),
 			constants(t, "../controller/emergency/refuse.go", "")),
-		"node-agent.md": constants(t, "../agent/installer/refusal.go", "Reason"),
+		"reference/agent.md": constants(t, "../agent/installer/refusal.go", "Reason"),
 	} {
 		anchors := anchors(t, page)
 		for _, name := range names {
@@ -35,7 +35,7 @@ func TestNames_HaveOneAnchor(t *testing.T) {
 }
 
 func TestReference_HasEveryFlagAndKey(t *testing.T) {
-	quoted := submatches("`(?:5spot.finos.org/)?([a-z-]+)`", read(t, "reference.md"))
+	quoted := submatches("`(?:5spot.finos.org/)?([a-z-]+)`", read(t, "reference/flags.md"))
 	const flag = `(?:[fF]lags|Flags\(\))\.\w+VarP?\(&[\w.]+, "([\w-]+)"`
 	for _, pattern := range []string{"../controller/manager/*.go", "../agent/cli/*.go"} {
 		var flags []string
@@ -44,13 +44,13 @@ func TestReference_HasEveryFlagAndKey(t *testing.T) {
 		}
 		require.NotEmpty(t, flags, pattern)
 		for _, name := range flags {
-			assert.Contains(t, quoted, "--"+name, "reference.md lacks a flag")
+			assert.Contains(t, quoted, "--"+name, "flags.md lacks a flag")
 		}
 	}
 	keys := submatches(`(?m)^5spot\.finos\.org/([a-z-]+)$`, strings.Join(constants(t, "../api/*/*.go", ""), "\n"))
 	require.NotEmpty(t, keys)
 	for _, key := range keys {
-		assert.Contains(t, quoted, key, "reference.md lacks an annotation, label or taint")
+		assert.Contains(t, quoted, key, "flags.md lacks an annotation, label or taint")
 	}
 }
 
@@ -116,20 +116,26 @@ func TestLinks_Resolve(t *testing.T) {
 			target := page
 			if file != "" {
 				target = filepath.Join(filepath.Dir(page), file)
-				require.FileExists(t, target, "%s links to %s", page, link)
+				assert.FileExists(t, target, "%s links to %s", page, link)
 			}
 			if anchor != "" {
-				require.Contains(t, anchors(t, target), anchor, "%s links to %s", page, link)
+				assert.Positive(t, anchors(t, target)[anchor], "%s links to %s", page, link)
 			}
 		}
 	}
 	require.NotZero(t, links)
 }
 
-// Alerts, manifests and messages of released programs name these pages.
-func TestReleasedPages_Exist(t *testing.T) {
-	for _, page := range []string{"agent.md", "api.md", "node-agent.md", "on-call.md", "recovery.md", "schedules.md", "tutorial.md", "versions.md"} {
-		require.FileExists(t, page)
+// Manifests and messages of released programs print these paths. Each is now a page that links to
+// its text. Alerts also print anchors, so on-call.md has not moved.
+func TestReleasedPaths_LeadToTheirText(t *testing.T) {
+	for path, text := range map[string]string{
+		"agent.md": "reference/agent.md", "api.md": "reference/api.md", "isolation.md": "concepts/hosts.md#isolation",
+		"node-agent.md": "reference/agent.md#the-daemonset", "offline.md": "guides/offline.md",
+		"recovery.md": "reference/agent.md#no-agent-no-pods", "schedules.md": "guides/schedules.md",
+		"tutorial.md": "start/tutorial.md", "versions.md": "guides/versions.md",
+	} {
+		assert.Contains(t, read(t, path), "]("+text+")", path)
 	}
 }
 

@@ -34,5 +34,5 @@ install_files child 5spot-reclaim-agent
 for option in monitoring schedules admission/pod-security; do
   go tool -modfile=tools/dev/go.mod kustomize build "deploy/$option" >"$out/install-${option#*/}.yaml"
 done
-cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/monitoring/dashboard.json deploy/samples/* docs/tutorial.md "$out"
+cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/monitoring/dashboard.json deploy/samples/* docs/start/tutorial.md "$out"
 git archive --format=tar HEAD 'docs/*.md' 'docs/*.svg' ':(glob)*.md' | gzip --no-name >"$out/5spot-docs-$version.tar.gz"

@@ -47,7 +47,9 @@ archive() {
   mkdir -p "$work/$name"
   install -m 755 "$bin/linux-$1/5spot-reclaim-agent" tools/reclaim-on-match.sh "$work/$name"
   install -m 644 systemd/5spot-reclaim-agent.service deploy/node-agent/reclaim.toml LICENSE NOTICE "$work/$name"
-  install -m 644 docs/tarball.md "$work/$name/README.md"
+  # The archive has no other page, so links to them become plain text.
+  sed -E 's/\[([^]]*)\]\([^#)][^)]*\)/\1/g' docs/reference/agent.md >"$work/$name/README.md"
+  chmod 644 "$work/$name/README.md"
   hack/pack.sh "$work/$name" "$out/$name.tar.gz"
 }
 

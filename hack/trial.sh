@@ -41,4 +41,4 @@ step "5/6 pushing the images"
 build push
 step "6/6 writing the install files"
 REGISTRY=$registry IMAGES=$work/image hack/release-manifests.sh "$version" "$out"
-step "done: $out has $version; continue with docs/tutorial.md"
+step "done: $out has $version; continue with docs/start/tutorial.md"

@@ -55,7 +55,7 @@ func TestDecide(t *testing.T) {
 }
 
 func TestLifecycle_MatchesTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../docs/architecture.md")
+	page, err := os.ReadFile("../../docs/concepts/architecture.md")
 	require.NoError(t, err)
 	stepName := regexp.MustCompile(`\.(\w+)(-fm|\.func\d+)?$`)
 	for state, row := range (&Reconciler{}).lifecycle() {

@@ -54,7 +54,7 @@ spec:
           type: RuntimeDefault
         # A confined container can neither write to these directories nor connect to systemd. Hosts
         # without SELinux or AppArmor ignore the respective setting. Kubernetes before 1.30 does not
-        # know appArmorProfile: docs/node-agent.md has the annotation for it.
+        # know appArmorProfile: docs/guides/versions.md has the annotation for it.
         seLinuxOptions:
           type: spc_t
         appArmorProfile:

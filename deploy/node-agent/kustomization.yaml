@@ -8,7 +8,7 @@ resources:
   - namespace.yaml
   - rbac.yaml
   - daemonset.yaml
-# The image that `make image` has built and that you have pushed: see docs/node-agent.md.
+# The image that `make image` has built and that you have pushed: see docs/guides/install.md.
 images:
   - name: 5spot-reclaim-agent
     newName: localhost/5spot-reclaim-agent

@@ -1,4 +1,4 @@
-# A workstation that joins without the Internet. See docs/offline.md.
+# A workstation that joins without the Internet. See docs/guides/offline.md.
 apiVersion: 5spot.finos.org/v1alpha1
 kind: ScheduledMachine
 metadata:

@@ -1,5 +1,5 @@
 # A workstation that joins a cluster at night and on weekends, and leaves it at once when its owner
-# starts IntelliJ IDEA or Steam. docs/api.md describes every field.
+# starts IntelliJ IDEA or Steam. docs/reference/api.md describes every field.
 apiVersion: 5spot.finos.org/v1alpha1
 kind: ScheduledMachine
 metadata:

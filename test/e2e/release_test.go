@@ -14,7 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
-// TestRelease_LendsAndReclaims installs the files of a release as docs/install.md describes, without
+// TestRelease_LendsAndReclaims installs the files of a release as docs/guides/install.md describes, without
 // a registry. RELEASE is the directory of the release. By default the test builds the files that it
 // needs.
 func TestRelease_LendsAndReclaims(t *testing.T) {

@@ -36,7 +36,7 @@ type origin struct {
 	lent, disabled string
 }
 
-// It runs the commands of docs/versions.md: from each earlier definition to this one, and back.
+// It runs the commands of docs/guides/versions.md: from each earlier definition to this one, and back.
 func TestMigration_ThereAndBack(t *testing.T) {
 	changeInstallation(t)
 	t.Cleanup(func() {
@@ -48,7 +48,7 @@ func TestMigration_ThereAndBack(t *testing.T) {
 		build controller admission/management >install-management.yaml
 		build node-agent admission/child >install-child.yaml
 		kubectl apply --server-side -k "$ROOT/deploy/schedules"; kubectl create secret generic limited --from-file=config
-		kubectl --kubeconfig child.kubeconfig apply --server-side -f install-child.yaml; `+documented(t, "secure.md", "Another kubeconfig"))
+		kubectl --kubeconfig child.kubeconfig apply --server-side -f install-child.yaml; `+documented(t, "../SECURITY.md", "Another kubeconfig"))
 	createObject(t, object(t, providers, "TimeBasedSpotSchedule", "always", "spec: {"+always+"}"))
 	t.Run("this version", testThisVersion)
 	const disabled = "schedule: {enabled: false, " + always + "}"
@@ -81,7 +81,7 @@ func testOrigin(t *testing.T, o origin) {
 	uid := machine.GetUID()
 
 	if o.commit == "" {
-		sh(t, documented(t, "versions.md", "Move from the version in Rust")+documented(t, "versions.md", "What differs afterwards"))
+		sh(t, documented(t, "guides/versions.md", "Move from the version in Rust")+documented(t, "guides/versions.md", "What differs afterwards"))
 	} else {
 		sh(t, "kubectl apply --server-side --force-conflicts -f install-management.yaml")
 	}
@@ -102,7 +102,7 @@ func testOrigin(t *testing.T, o origin) {
 	patch(t, disabled, cmp.Or(map[string]string{"v1beta1": "spec: {enabled: true, schedule: {enabled: false}}"}[o.version], "spec: {enabled: false, schedule: {enabled: true}}"))
 	controller.End(syscall.SIGTERM)
 
-	sh(t, "version="+o.version+"\n"+documented(t, "versions.md", "Go back to an earlier definition"))
+	sh(t, "version="+o.version+"\n"+documented(t, "guides/versions.md", "Go back to an earlier definition"))
 	for sm, spec := range specs {
 		eventually(t, func(c *assert.CollectT) {
 			require.NoError(c, shared.Admin.Get(t.Context(), client.ObjectKeyFromObject(sm), sm))

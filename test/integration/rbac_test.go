@@ -79,7 +79,7 @@ func deploy(ctx context.Context, l *testenv.Environment) ([]byte, error) {
 	return clientcmd.Write(*file)
 }
 
-// The permissions are those in docs/install.md.
+// The permissions are those in docs/guides/install.md.
 func TestNamespace_RightsInOneNamespaceSuffice(t *testing.T) {
 	controlplane.Require(t)
 	l := shared

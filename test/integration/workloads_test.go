@@ -48,7 +48,7 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 
 	t.Run("the documented Job completes after ten reclaims", func(t *testing.T) {
 		t.Parallel()
-		page, err := os.ReadFile("../../docs/workloads.md")
+		page, err := os.ReadFile("../../docs/guides/workloads.md")
 		require.NoError(t, err)
 		createInChild(t, l, strings.TrimPrefix(strings.Split(string(page), "```")[1], "yaml"))
 		var machines [10]*v1alpha1.ScheduledMachine

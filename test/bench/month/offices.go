@@ -59,6 +59,6 @@ lent host awake. Waking never fails here, so the last two columns are upper boun
 		assert.GreaterOrEqual(t, row[len(row)-1].share(), 90.0, office.title)
 	}
 	return b.String() + `
-The rest includes the hold after a reclaim, and the [pause](../night.md#wake-hosts) before a host is woken.
+The rest includes the hold after a reclaim, and the [pause](../guides/night.md#wake-hosts) before a host is woken.
 `
 }

@@ -106,7 +106,7 @@ func kubernetesVersion(ctx context.Context, api kubernetes.Interface) ([]Finding
 		return nil, err
 	}
 	if found.LessThan(version.MajorMinor(1, 30)) {
-		return warning("Kubernetes "+found.String()+" has no admission policies", "upgrade to 1.30, or see docs/versions.md"), nil
+		return warning("Kubernetes "+found.String()+" has no admission policies", "upgrade to 1.30, or see docs/guides/versions.md"), nil
 	}
 	return ok("Kubernetes " + found.String()), nil
 }

@@ -66,7 +66,7 @@ func (c *Checker) children(ctx context.Context) []Finding {
 		used = existing
 	}
 	if len(used) == 0 {
-		return warning("no Cluster in "+c.place(), "use -n or -A, or create one: see docs/tutorial.md")
+		return warning("no Cluster in "+c.place(), "use -n or -A, or create one: see docs/start/tutorial.md")
 	}
 	return each(used, func(of *child) []Finding {
 		found := failure("the Cluster does not exist", "create it, or create its machines with another spec.clusterName")
