@@ -40,13 +40,13 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 // the ScheduledMachine, since a record can be forged.
 func (r *Reconciler) deleteObjects(ctx context.Context, s *scope, machine *unstructured.Unstructured) error {
 	if machine == nil {
-		s.steps.MachineDeletedAt = r.now()
+		s.steps.MachineDeletedAt = r.doneAt(s, true)
 		return nil
 	}
 	if err := capi.DeleteMachine(ctx, r.Client, r.Version, client.ObjectKeyFromObject(s.sm), s.steps.MachineUID); err != nil {
 		return err
 	}
-	s.steps.MachineDeletedAt = r.now()
+	s.steps.MachineDeletedAt = r.doneAt(s, machine.GetDeletionTimestamp() != nil)
 	r.releaseHost(ctx, s, machine)
 	return nil
 }

@@ -78,10 +78,11 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 	if s.steps.CordonedAt != nil {
 		return nil
 	}
+	node := s.node(ctx)
 	if err := ignoreGone(s.child.PatchNode(ctx, s.steps.NodeName, s.steps.NodeUID, childcluster.NodePatch{Unschedulable: new(true)})); err != nil {
 		return fmt.Errorf("cordoning Node %s: %w", s.steps.NodeName, err)
 	}
-	s.steps.CordonedAt = r.now()
+	s.steps.CordonedAt = r.doneAt(s, node == nil || node.Unschedulable)
 	return nil
 }
 
@@ -107,10 +108,11 @@ func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 	if !s.onChild() || s.steps.NodeDeletedAt != nil {
 		return nil
 	}
+	gone := s.node(ctx) == nil
 	if err := s.child.DeleteNode(ctx, s.steps.NodeName, s.steps.NodeUID); err != nil {
 		return err
 	}
-	s.steps.NodeDeletedAt = r.now()
+	s.steps.NodeDeletedAt = r.doneAt(s, gone)
 	return nil
 }
 

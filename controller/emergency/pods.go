@@ -32,6 +32,7 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 	for _, pod := range all {
 		if !childcluster.PodDead(&pod) {
 			s.podsAlive++
+			s.known.sawPods = true
 		}
 		if !drain.IsEnding(&pod) {
 			undeleted = append(undeleted, pod)
@@ -46,10 +47,10 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 	}
 	s.steps.PodsDeleted += int32(len(undeleted))
 	if s.steps.PodsDeletedAt == nil {
-		s.steps.PodsDeletedAt = r.now()
+		s.steps.PodsDeletedAt = r.doneAt(s, len(undeleted) == 0)
 	}
 	if s.podsAlive == 0 && nodeDeleted {
-		s.steps.PodsGoneAt = r.now()
+		s.steps.PodsGoneAt = r.doneAt(s, !s.known.sawPods)
 	}
 	return nil
 }
@@ -60,7 +61,7 @@ func (r *Reconciler) forcePods(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	s.steps.PodsGoneAt = r.now()
+	s.steps.PodsGoneAt = r.doneAt(s, len(all) == 0 && !s.known.sawPods)
 	return drain.DeletePods(ctx, s.child, all, drain.NoGrace, s.disruption())
 }
 

@@ -57,7 +57,7 @@ func (r *Reconciler) scope(ctx context.Context, cached *v1alpha1.ScheduledMachin
 		s.reclaim = s.sm.Status.Reclaim.DeepCopy()
 	}
 	if known.steps == nil || known.steps.MachineUID != stored.MachineUID {
-		*known = remembered{written: known.written, steps: stored.DeepCopy()}
+		*known = remembered{written: known.written, steps: stored.DeepCopy(), resumed: true}
 		r.checkOwnership(ctx, s, known.steps)
 	}
 	s.steps = known.steps
@@ -107,6 +107,9 @@ type remembered struct {
 	written *v1alpha1.ScheduledMachine
 	// steps is the progress of the removal under way.
 	steps *v1alpha1.Removal
+	// resumed reports whether another process has begun this removal; sawPods whether this one has
+	// found a pod that had not ended.
+	resumed, sawPods bool
 	// reported reports whether the events of this removal are stored.
 	reported bool
 	// hostUpAt is when the host was last found to be up; hostBackAt is the first such time after the

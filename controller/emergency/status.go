@@ -69,9 +69,12 @@ func (r *Reconciler) storeResult(ctx context.Context, s *scope) error {
 	s.steps.MachineGoneAt = r.now()
 	err := r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
 		if s.reclaim != nil {
-			status.Reclaim.Removal = *s.steps
+			status.Reclaim.Removal = withKnownTimes(*s.steps)
+			if s.steps.NodeDeletedAt != nil && status.Reclaim.NodeDeletedAt == nil {
+				status.Reclaim.AnnotationsClearedAt = s.steps.MachineGoneAt // for clients of earlier versions
+			}
 		} else {
-			status.Termination = s.steps.DeepCopy()
+			status.Termination = new(withKnownTimes(*s.steps))
 		}
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)

@@ -34,6 +34,12 @@ func (r *removal) start() time.Time {
 	return r.requested
 }
 
+// lacksTimes reports whether a complete removal has no time for the deletion of its Node or Machine.
+func (r *removal) lacksTimes() bool {
+	nodeUntimed := r.NodeUID != "" && r.NodeDeletedAt == nil
+	return nodeUntimed || r.MachineDeletedAt == nil
+}
+
 // lastRemoval returns the last removal without drain, or nil.
 func lastRemoval(status *v1alpha1.ScheduledMachineStatus) *removal {
 	reclaim, termination := status.Reclaim, status.Termination
@@ -109,10 +115,15 @@ func (p *plugin) timeline(ctx context.Context, name string) error {
 		if earlier := found.Start.Sub(last.requested); earlier > 0 {
 			p.screen.wrap(to, "  ", fmt.Sprintf("The request is dated %s earlier: the workstation's clock is behind, or the request had to wait.", earlier.Round(time.Second)))
 		}
-		if err := timeline.Write(to, found.Start, steps); err != nil || found.Complete {
+		if err := timeline.Write(to, found.Start, steps); err != nil {
 			return err
 		}
-		p.screen.wrap(to, "", "The Machine is still being deleted. The remaining steps are shown when it is gone.")
+		if !found.Complete {
+			p.screen.wrap(to, "", "The Machine is still being deleted. The remaining steps are shown when it is gone.")
+		} else if last.lacksTimes() {
+			p.screen.wrap(to, "", "Some steps have no time, because the controller has changed its leader or did not reach the child cluster. "+
+				"The Machine may have been gone earlier.")
+		}
 		return nil
 	})
 }

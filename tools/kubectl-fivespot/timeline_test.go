@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -30,6 +31,21 @@ func TestTimeline_ShowsStepsSinceTheRequest(t *testing.T) {
 	out, err = run(t, api, "timeline", "sm/WS-2 ")
 	require.NoError(t, err)
 	require.Contains(t, out, "The Machine is still being deleted.")
+}
+
+func TestTimeline_ExplainsStepsWithoutATime(t *testing.T) {
+	at := &metav1.MicroTime{Time: noon.Add(time.Second)}
+	for _, tt := range []struct {
+		node, machine *metav1.MicroTime
+		explained     bool
+	}{{at, at, false}, {nil, at, true}, {at, nil, true}} {
+		out, err := run(t, newAPI(machine("ws-1", reclaimed(noon, "java"), func(sm *v1alpha1.ScheduledMachine) {
+			r := sm.Status.Reclaim
+			r.NodeUID, r.NodeDeletedAt, r.MachineDeletedAt, r.MachineGoneAt = "n-1", tt.node, tt.machine, at
+		})), "timeline", "ws-1")
+		require.NoError(t, err)
+		require.Equal(t, tt.explained, strings.Contains(out, "has changed its leader"), out)
+	}
 }
 
 func TestLastRemoval_IsTheLaterOne(t *testing.T) {
