@@ -83,12 +83,12 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 		return nil, err
 	}
 	if cmd.Flags().Changed("lend-while-locked") { // false also replaces the model's value
-		err = model.Set(map[string]any{"lendWhileLocked": o.whileLocked})
+		err = model.LendWhileLocked(o.whileLocked, o.like != "")
 	}
 	if err := cmp.Or(err, model.Use(o.sources)); err != nil {
 		return nil, err
 	}
-	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), model.Warnings(len(found.Hosts)))
+	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), wakeNotes(found.Hosts), o.returnNotes(model), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
 	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)
 }

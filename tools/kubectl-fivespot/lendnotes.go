@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
 func printNotes(cmd *cobra.Command, notes ...[]string) {
@@ -49,6 +50,30 @@ func (o *lendOptions) lowerLogins(hosts []inventory.Host) (notes []string) {
 	}
 	slices.Sort(notes)
 	return slices.Compact(notes)
+}
+
+// wakeNotes only warns, because a router can have a permanent ARP entry or relay the packet.
+func wakeNotes(hosts []inventory.Host) []string {
+	var names []string
+	for _, host := range hosts {
+		if host.Wake != nil && inventory.IsNoBroadcast(host.Wake.Address, host.Address) {
+			names = append(names, host.Name)
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []string{"Warning: the wake-address of " + some(names) + " is no broadcast address, so packets get lost once the host has slept " +
+		"for some minutes; give its subnet, for example 192.0.2.0/24."}
+}
+
+// returnNotes points out that --lend-while-locked has kept the spec.returnAfter of --like.
+func (o *lendOptions) returnNotes(model lend.Model) []string {
+	kept := model.Field("returnAfter")
+	if !o.whileLocked || kept == "" || kept == lend.ReturnAfterLocked {
+		return nil
+	}
+	return []string{fmt.Sprintf("Note: each unlock holds the machine out for %.10s, the spec.returnAfter of --like; %s suits a locked desk.", kept, lend.ReturnAfterLocked)}
 }
 
 // zoneNotes warns if a host gets a time zone that may not be the user's.

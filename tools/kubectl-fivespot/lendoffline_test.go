@@ -39,6 +39,19 @@ func TestLend_OfflineFlagsReplaceTheModel(t *testing.T) {
 	require.NotRegexp(t, "preInstalledK0s|mirror.example.org|version = 3", manifest)
 }
 
+func TestLend_WarnsOfCompressedSources(t *testing.T) {
+	for _, flag := range []string{
+		"--image-bundle=/opt/images.tar.gz", "--image-bundle=/opt/images.tgz", "--image-bundle= '/opt/IMAGES.TAR.ZST' ", "--image-bundle=/opt/images.tar.xz",
+		"--image-bundle=/opt/images.zip", "--k0s-url=https://files.test/k0s.gz", "--k0s-url=https://files.test/k0s.tar",
+	} {
+		manifest, notes := lendOffline(t, flag)
+		require.NotEmpty(t, manifest, flag)
+		require.Regexp(t, "^Warning: "+strings.Split(flag, "=")[0]+" .*unpack it.*\n$", notes)
+	}
+	_, notes := lendOffline(t, "--image-bundle=/opt/a.gz/k0s-airgap-bundle-v1.36.3+k0s.0-amd64", "--k0s-url=https://files.test/k0s-v1.36.3+k0s.0")
+	require.Empty(t, notes)
+}
+
 func TestLend_RefusesInvalidSourcesInOneSentence(t *testing.T) {
 	for says, inputs := range map[string][]string{
 		"is no URL":          {"--k0s-url=files.test/k0s", "--k0s-url= ", "--k0s-url=file:///k0s", "--registry-mirror=mirror.test:5000", "--k0s-url=https://a/\nid", "--k0s-url=https://a/" + strings.Repeat("a", 2000)},

@@ -49,3 +49,34 @@ func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 		}
 	}
 }
+
+func TestLend_WarnsOfAWakeAddressThatIsNoBroadcast(t *testing.T) {
+	for wake, warns := range map[string]bool{
+		"192.0.2.23": true, "192.0.2.23/32": true, "192.0.2.23:7": true, "192.0.2.1": true, "192.0.2.0": true, "192.0.2.254": true,
+		"192.0.2.255": false, "192.0.2.23/24": false, "192.0.2.31": false, "192.0.3.255": false,
+	} {
+		manifest, notes := dryRun(t, "", "ws-2", "--address=192.0.2.23", "--ssh-secret=key", "--mac-address=3c52820a1b2c", "--wake-address="+wake)
+		require.Contains(t, manifest, "wakeOnLAN", notes)
+		require.Equal(t, warns, strings.Contains(notes, "the wake-address of ws-2 is no broadcast address"), wake)
+	}
+}
+
+func TestLend_WhileLockedReturnsAfterAnHourUnlessGiven(t *testing.T) {
+	const flag, field = "--lend-while-locked ", "  returnAfter: 12h\n"
+	for flags, want := range map[string]string{
+		"":                          "12h",
+		flag:                        "1h",
+		"--lend-while-locked=false": "12h",
+		flag + like(t):              "12h",
+		flag + like(t, field, ""):   "1h",
+		flag + like(t, field, "", "  afterReclaim: Return\n", ""):               "1h",
+		flag + like(t, field, "", "afterReclaim: Return", "afterReclaim: Hold"): "",
+	} {
+		manifest, notes := dryRun(t, "", strings.Fields("ws-2 --address=ws-2.test --ssh-secret=key "+flags)...)
+		require.Contains(t, manifest, "name: ws-2", notes)
+		_, after, _ := strings.Cut(manifest, "returnAfter: ")
+		got, _, _ := strings.Cut(after, "\n")
+		require.Equal(t, want, got, flags)
+		require.Equal(t, strings.HasPrefix(flags, flag) && want == "12h", strings.Contains(notes, "out for 12h"), notes)
+	}
+}

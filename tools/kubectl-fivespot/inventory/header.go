@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -28,6 +29,8 @@ func titles() map[string][]string {
 type header struct {
 	cells   []string
 	columns map[string]int
+	// unique has the fields whose chosen title fits one column better than all others.
+	unique map[string]bool
 }
 
 // title returns a cell in lower case, without punctuation and remarks in brackets.
@@ -35,6 +38,11 @@ func title(cell string) string {
 	if remark := strings.IndexAny(cell, "(["); remark > 0 {
 		cell = cell[:remark]
 	}
+	return letters(cell)
+}
+
+// letters returns the letters and digits of a cell in lower case.
+func letters(cell string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return unicode.ToLower(r)
@@ -43,15 +51,41 @@ func title(cell string) string {
 	}, cell)
 }
 
+// bestColumns returns the columns that fit a chosen title best. A remark in brackets may be left out
+// on one side, but two different remarks mean different columns.
+func bestColumns(cells []string, want string) (best []int) {
+	if want = Clean(want); want == "" {
+		return nil
+	}
+	for _, fits := range []func(cell string) bool{
+		func(cell string) bool { return strings.EqualFold(cell, want) },
+		func(cell string) bool { return letters(cell) == letters(want) },
+		func(cell string) bool { return title(cell) == letters(want) || letters(cell) == title(want) },
+	} {
+		for i, cell := range cells {
+			if fits(cell) {
+				best = append(best, i)
+			}
+		}
+		if best != nil {
+			break
+		}
+	}
+	return best
+}
+
 // parseHeader returns nil if the row lacks the column for name or address, or a chosen one.
 func parseHeader(cells []string, chosen map[string]string) *header {
-	h, free, known := &header{cells, map[string]int{}}, make([]string, len(cells)), titles()
+	h, free, known := &header{cells, map[string]int{}, map[string]bool{}}, make([]string, len(cells)), titles()
 	for i, cell := range cells {
 		free[i] = title(cell)
 	}
 	for _, field := range []string{Name, Address, Port, User, KeyFile, KeySecret, Timezone, Labels, MAC, WakeAddress} {
 		want, isChosen := chosen[field]
-		i := slices.IndexFunc(cells, func(cell string) bool { return want != "" && title(cell) == title(want) })
+		i := -1
+		if best := bestColumns(cells, want); best != nil {
+			i, h.unique[field] = best[0], len(best) == 1
+		}
 		for rest := known[field]; i < 0 && !isChosen && len(rest) > 0; rest = rest[1:] {
 			i = slices.Index(free, rest[0])
 		}
@@ -64,7 +98,8 @@ func parseHeader(cells []string, chosen map[string]string) *header {
 	return h
 }
 
-// noteColumns records which columns are used. It is an error if another one repeats a used title.
+// noteColumns records which columns are used. It is an error if another one repeats a used title,
+// unless the user has chosen between them.
 func (f *file) noteColumns() error {
 	if _, wakes := f.header.columns[WakeAddress]; !wakes && f.defaults[WakeAddress] == "" {
 		delete(f.header.columns, MAC) // many exports have this column, and waking is opt-in
@@ -75,9 +110,15 @@ func (f *file) noteColumns() error {
 		f.Columns[field], ignored[i] = f.header.cells[i], ""
 	}
 	ignored = slices.DeleteFunc(ignored, func(cell string) bool { return cell == "" })
-	for _, used := range f.Columns {
-		if slices.ContainsFunc(ignored, func(cell string) bool { return title(cell) == title(used) }) {
+	for _, field := range slices.Sorted(maps.Keys(f.Columns)) {
+		used := f.Columns[field]
+		other := slices.IndexFunc(ignored, func(cell string) bool { return title(cell) == title(used) })
+		switch {
+		case other < 0 || f.header.unique[field]:
+		case strings.EqualFold(ignored[other], used):
 			return fmt.Errorf("%stwo columns have the title %q; rename one", f.origin(), used)
+		default:
+			return fmt.Errorf("%stwo columns fit %s, %.40q and %.40q; choose one with --column '%[2]s=TITLE'", f.origin(), field, used, ignored[other])
 		}
 	}
 	if len(ignored) > 0 {

@@ -29,6 +29,30 @@ func TestRead_AcceptsWhatSpreadsheetsSave(t *testing.T) {
 	}
 }
 
+func TestRead_TakesTheChosenOfSimilarColumns(t *testing.T) {
+	const similar = "Name,IP (VPN),IP [LAN],IP #,IP (Wi-Fi)\nws-1,192.0.2.1,192.0.2.2,192.0.2.3,192.0.2.4\n"
+	for _, tt := range []struct{ text, chosen, address, refusal string }{
+		{similar, "IP (VPN)", "192.0.2.1", ""},
+		{similar, " “ip [lan]” ", "192.0.2.2", ""},
+		{similar, "IP (LAN)", "192.0.2.2", ""},
+		{similar, "IP #", "192.0.2.3", ""},
+		{similar, "ip wifi", "192.0.2.4", ""},
+		{"Name,IP (LAN)\nws-1,192.0.2.1", "IP", "192.0.2.1", ""},
+		{"Name,IP\nws-1,192.0.2.1", "IP (LAN)", "192.0.2.1", ""},
+		{"Name,IP (VPN)\nws-1,192.0.2.1", "IP (LAN)", "", "no header found"},
+		{"Name,IP (VPN),IP (LAN)\n", "IP", "", `two columns fit address, "IP (VPN)" and "IP (LAN)"; choose one with --column 'address=TITLE'`},
+		{"Name,IP (LAN),IP (LAN)\n", "IP (LAN)", "", "rename one"},
+	} {
+		found, err := Read(strings.NewReader(tt.text), "hosts.csv", nil, map[string]string{Address: tt.chosen})
+		if tt.refusal != "" {
+			require.ErrorContains(t, err, tt.refusal)
+			continue
+		}
+		require.NoError(t, err, tt.chosen)
+		require.Equal(t, tt.address, found.Hosts[0].Address, tt.chosen)
+	}
+}
+
 func TestRead_NamesLineAndRemedy(t *testing.T) {
 	const header = "name,address,port,note\n"
 	for want, text := range map[string]string{

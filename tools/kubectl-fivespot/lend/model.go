@@ -4,6 +4,7 @@ package lend
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,9 @@ const (
 	kind             = "ScheduledMachine"
 	maxManifestBytes = 16 << 20
 )
+
+// ReturnAfterLocked is the default of spec.returnAfter for a machine that is lent while it is locked.
+const ReturnAfterLocked = "1h"
 
 // Model is the ScheduledMachine whose spec new machines get.
 type Model struct{ *unstructured.Unstructured }
@@ -105,6 +109,19 @@ func (m Model) Set(fields map[string]any) error {
 		}
 	}
 	return nil
+}
+
+// LendWhileLocked sets spec.lendWhileLocked. Each unlock is then a reclaim, and with the usual
+// spec.returnAfter a coffee break would cost the whole night. So that becomes one hour, unless the
+// model is the user's own and decides what happens after a reclaim.
+func (m Model) LendWhileLocked(lend, usersModel bool) error {
+	fields := map[string]any{"lendWhileLocked": lend}
+	returns := cmp.Or(m.Field("afterReclaim"), string(v1alpha1.Return)) == string(v1alpha1.Return)
+	given := usersModel && m.Field("returnAfter") != ""
+	if lend && returns && !given {
+		fields["returnAfter"] = ReturnAfterLocked
+	}
+	return m.Set(fields)
 }
 
 func (m Model) remove(paths ...string) {

@@ -29,6 +29,20 @@ type Sources struct {
 	URL, Bundle, Mirror string
 }
 
+// Warnings returns the sources whose names suggest a format that the host cannot use.
+func (s Sources) Warnings() (warnings []string) {
+	const compressed = `gz|gzip|tgz|zst|zstd|tzst|xz|txz|bz2|tbz2?|lz4|lzma|lz|z|zip|7z|rar`
+	if regexp.MustCompile(`(?i)\.(` + compressed + `)/*$`).MatchString(inventory.Clean(s.Bundle)) {
+		warnings = append(warnings, "Warning: --image-bundle names a compressed file, and k0s starts without its images; "+
+			"unpack it on the host, and give the plain tar file.")
+	}
+	if regexp.MustCompile(`(?i)\.(tar|` + compressed + `)$`).MatchString(inventory.Clean(s.URL)) {
+		warnings = append(warnings, "Warning: --k0s-url names an archive or a compressed file, which the host cannot run; "+
+			"unpack it on the server, and give the URL of the program.")
+	}
+	return warnings
+}
+
 // Use writes sources into spec.bootstrapSpec, in which they replace those of the model.
 func (m Model) Use(s Sources) error {
 	switch {
