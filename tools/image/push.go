@@ -2,9 +2,7 @@ package main
 
 import (
 	"fmt"
-	"net/http"
 
-	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
@@ -17,10 +15,8 @@ func mayPush(image string) error {
 	if err != nil {
 		return fmt.Errorf("%q is not the name of an image; REGISTRY is a host and a path in lower case, for example registry.example.org/platform", image)
 	}
-	if err := remote.CheckPushPermission(tag, authn.DefaultKeychain, http.DefaultTransport); err != nil {
-		return fmt.Errorf("cannot push to %s; correct REGISTRY, or log in with docker or podman: %w", tag.Context(), err)
-	}
-	return nil
+	_, err = acceptedLogin(tag)
+	return err
 }
 
 // push pushes a layout that write has made, under the name that it was built for.
@@ -42,7 +38,11 @@ func push(dir string) error {
 		if err != nil {
 			return fmt.Errorf("%s was built without a registry; build it with REGISTRY: %w", dir, err)
 		}
-		if err := remote.WriteIndex(tag, index, remote.WithAuthFromKeychain(authn.DefaultKeychain)); err != nil {
+		login, err := acceptedLogin(tag)
+		if err != nil {
+			return err
+		}
+		if err := remote.WriteIndex(tag, index, remote.WithAuthFromKeychain(login)); err != nil {
 			return fmt.Errorf("pushing %s: %w", tag, err)
 		}
 		fmt.Printf("pushed %s@%s\n", tag, entry.Digest)
