@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -59,7 +60,13 @@ func TestAlive_NotifiesThreeTimesPerTimeout(t *testing.T) {
 	require.Equal(t, "WATCHDOG=1", next())
 }
 
-func TestSystemd_OutsideSystemd(t *testing.T) {
-	t.Setenv("NOTIFY_SOCKET", "")
-	New(testclock.NewFakePassiveClock(time.Now()), slog.Default()).Ready()
+func TestSystemd_LogsOneFailureAndNoneOutsideSystemd(t *testing.T) {
+	for path, failures := range map[string]int{"": 0, filepath.Join(t.TempDir(), "missing"): 1} {
+		t.Setenv("NOTIFY_SOCKET", path)
+		var log strings.Builder
+		s := New(testclock.NewFakePassiveClock(time.Now()), slog.New(slog.NewTextHandler(&log, nil)))
+		s.Ready()
+		s.Status("armed")
+		require.Equal(t, failures, strings.Count(log.String(), "sd_notify failed"), path)
+	}
 }
