@@ -61,7 +61,7 @@ const (
 	// ScheduledMachine uses the same host.
 	ConditionAddressInUse = "AddressInUse"
 	// ConditionSharedOutage, present while the machine does not work for a cause that others share: it
-	// is not replaced, and its pods are not released. It is False for ten minutes afterwards.
+	// is only replaced in its turn. It is False for ten minutes afterwards.
 	ConditionSharedOutage = "SharedOutage"
 )
 
@@ -77,14 +77,14 @@ const (
 
 // ReplacementStatus is the record of the broken Machines since the machine last worked.
 type ReplacementStatus struct {
-	// attempts is their number. The pause between two joins grows with it.
+	// attempts is their number. The backoff between two joins grows with it.
 	Attempts int32 `json:"attempts"`
 	// reason is why the last one was removed: NodeNotReady, AgentNotArmed or AddressInUse.
 	Reason string `json:"reason"`
 	// failedAt is when its removal began.
 	FailedAt metav1.Time `json:"failedAt"`
 	// alone is true if another machine of the cluster began to work before that, and after the previous
-	// failure. Otherwise the next such machine ends the pause.
+	// failure. Otherwise the next such machine ends the backoff.
 	// +optional
 	Alone bool `json:"alone,omitempty"`
 }
@@ -95,7 +95,7 @@ const (
 	ReasonAgentNotArmed = "AgentNotArmed"
 	// ReasonBackingOff: the broken Machine is gone, and the next one is not created yet.
 	ReasonBackingOff = "BackingOff"
-	// ReasonRetrying: the pause is over.
+	// ReasonRetrying: the backoff is over.
 	ReasonRetrying = "Retrying"
 	// ReasonAddressInUse is the reason of the condition AddressInUse.
 	ReasonAddressInUse = "AddressInUse"

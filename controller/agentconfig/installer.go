@@ -53,16 +53,25 @@ func RollsOut(ctx context.Context, connection *childcluster.Connection) bool {
 	})
 }
 
-// Installs reports whether the installer's image is being pulled on a Node without an error so far,
-// or its container has just started. It returns false if that cannot be read.
-func Installs(ctx context.Context, connection *childcluster.Connection, node string, now time.Time) bool {
+// Installing returns the Nodes on which the installer's image is being pulled without an error so far,
+// or its container has just started. It returns none if that cannot be read.
+func Installing(ctx context.Context, connection *childcluster.Connection, now time.Time) map[string]bool {
 	var found corev1.PodList
-	return listInstaller(ctx, connection, &found, client.MatchingFields{"spec.nodeName": node}) == nil && slices.ContainsFunc(found.Items, func(p corev1.Pod) bool {
-		return slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
-			return c.State.Waiting != nil && c.State.Waiting.Reason == "ContainerCreating" ||
-				c.State.Running != nil && c.RestartCount == 0 && now.Sub(c.State.Running.StartedAt.Time) < metrics.ArmingDelay
-		})
-	})
+	if listInstaller(ctx, connection, &found) != nil {
+		return nil
+	}
+	starts := func(c corev1.ContainerStatus) bool {
+		pulls := c.State.Waiting != nil && c.State.Waiting.Reason == "ContainerCreating"
+		justStarted := c.State.Running != nil && c.RestartCount == 0 && now.Sub(c.State.Running.StartedAt.Time) < metrics.ArmingDelay
+		return pulls || justStarted
+	}
+	nodes := map[string]bool{}
+	for _, pod := range found.Items {
+		if slices.ContainsFunc(pod.Status.ContainerStatuses, starts) {
+			nodes[pod.Spec.NodeName] = true
+		}
+	}
+	return nodes
 }
 
 func listInstaller(ctx context.Context, connection *childcluster.Connection, into client.ObjectList, options ...client.ListOption) error {

@@ -9,7 +9,7 @@ import (
 )
 
 // yieldDelay is how long a Node is left to another controller that has taken it over. Two
-// management clusters with the same Machine would otherwise overwrite each other without a pause.
+// management clusters with the same Machine would otherwise overwrite each other in a tight loop.
 const yieldDelay = 5 * time.Minute
 
 // history is what the controller has observed of a Node, by its own clock.

@@ -13,7 +13,7 @@ import (
 )
 
 // HTTP/2 pings distinguish a slow connection from a dead one, which is closed with all its calls.
-// An API server that pauses for five seconds, for example on an overloaded machine, must not count
+// An API server that stalls for five seconds, for example on an overloaded machine, must not count
 // as dead. The defaults of client-go are 30 s and 15 s, and can only be changed for the whole
 // process.
 const (

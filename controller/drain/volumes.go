@@ -23,36 +23,35 @@ func DeletePodsWithVolumes(ctx context.Context, connection *childcluster.Connect
 	return DeletePods(ctx, connection, with, ShortGrace, ScheduleEnded)
 }
 
-// DeleteAllPods ends the pods of a Node that stays, except those of DaemonSets and mirror pods.
-func DeleteAllPods(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, why Disruption) error {
-	with, without, err := podsByVolumes(ctx, connection, node)
-	if err != nil {
-		return err
-	}
-	return DeletePods(ctx, connection, append(with, without...), ShortGrace, why)
-}
-
 // podsByVolumes lists the unfinished pods of a Node, with and without volumes outside the host.
 func podsByVolumes(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node) (with, without []metav1.PartialObjectMetadata, err error) {
-	var list corev1.PodList
-	selector := fields.AndSelectors(unfinished(), fields.OneTermEqualSelector("spec.nodeName", node.Name))
-	err = connection.Do(ctx, func(ctx context.Context) error {
-		return connection.Client.List(ctx, &list, client.MatchingFieldsSelector{Selector: selector})
-	})
+	pods, err := unfinishedPods(ctx, connection, node)
 	if err != nil {
-		return nil, nil, fmt.Errorf("listing the pods of Node %s: %w", node.Name, err)
+		return nil, nil, err
 	}
-	for i := range list.Items {
-		pod := metav1.PartialObjectMetadata{ObjectMeta: list.Items[i].ObjectMeta}
+	for i := range pods {
+		pod := metav1.PartialObjectMetadata{ObjectMeta: pods[i].ObjectMeta}
 		switch {
 		case childcluster.EndsWithNode(&pod):
-		case slices.ContainsFunc(list.Items[i].Spec.Volumes, isRemote):
+		case slices.ContainsFunc(pods[i].Spec.Volumes, isRemote):
 			with = append(with, pod)
 		default:
 			without = append(without, pod)
 		}
 	}
 	return with, without, nil
+}
+
+func unfinishedPods(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node) ([]corev1.Pod, error) {
+	var list corev1.PodList
+	selector := fields.AndSelectors(unfinished(), fields.OneTermEqualSelector("spec.nodeName", node.Name))
+	err := connection.Do(ctx, func(ctx context.Context) error {
+		return connection.Client.List(ctx, &list, client.MatchingFieldsSelector{Selector: selector})
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing the pods of Node %s: %w", node.Name, err)
+	}
+	return list.Items, nil
 }
 
 // isRemote reports whether another host may be able to write to a volume. That includes unknown

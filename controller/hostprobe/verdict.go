@@ -19,6 +19,8 @@ import (
 type Verdict struct {
 	// Answers reports whether the host answers over SSH, or is not probed.
 	Answers bool
+	// GivenUp reports whether the Machine is deleted although the host does not answer.
+	GivenUp bool
 	// Waiting is the message of the condition HostAway. It is empty if the Machine may be created or
 	// deleted, because the host answers or is given up.
 	Waiting string
@@ -41,7 +43,7 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 		return Verdict{Waiting: waitingToCreate(address)}, nil
 	case givenUp(sm, machine, awaySince(sm), now):
 		ctrl.LoggerFrom(ctx).Info("Giving up a host that does not answer", "address", address)
-		return Verdict{}, nil
+		return Verdict{GivenUp: true}, nil
 	}
 	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address)}
 	if node != nil && node.Silent {

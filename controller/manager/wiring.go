@@ -14,6 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/emergency"
+	"5spot.finos.org/node-reclaim/controller/fleet"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/jointoken"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -50,6 +51,7 @@ type Parts struct {
 type Reconcilers struct {
 	Emergencies *emergency.Reconciler
 	Orphans     *orphan.Reconciler
+	Fleets      *fleet.Reconciler
 	Machines    *scheduledmachine.Reconciler
 	Agents      *agentconfig.Reconciler
 	Tokens      *jointoken.Reconciler
@@ -62,7 +64,9 @@ func Wire(p Parts, o Options) Reconcilers {
 	if o.ProbeHosts {
 		hosts.Probe, hosts.Kubelet = p.SSH, p.Listens
 	}
+	fleets := &fleet.Reconciler{Client: p.Client, Children: p.Children, Version: p.Version, Now: time.Now}
 	return Reconcilers{
+		Fleets: fleets,
 		Emergencies: &emergency.Reconciler{
 			Client: p.Client, Live: p.Live, Children: p.Children, Version: p.Version, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
 			Hosts: hosts, Duty: p.Duty, Instance: p.Instance, PodKillWait: o.PodKillWait, Suspended: o.SuspendEject,
@@ -72,7 +76,7 @@ func Wire(p Parts, o Options) Reconcilers {
 		},
 		Machines: &scheduledmachine.Reconciler{
 			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Version: p.Version, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
-			Hosts: hosts, DrainRules: p.DrainRules, LateCordon: o.LateCordon,
+			Hosts: hosts, Fleets: fleets, DrainRules: p.DrainRules, LateCordon: o.LateCordon,
 			Joins: scheduledmachine.JoinQueue{Limit: o.MaxJoins}, Providers: scheduledmachine.Providers{Informers: p.Providers},
 		},
 		Agents: &agentconfig.Reconciler{
@@ -85,5 +89,7 @@ func Wire(p Parts, o Options) Reconcilers {
 
 // Controllers describes their controllers.
 func (r Reconcilers) Controllers() []setup.Controller {
-	return []setup.Controller{r.Emergencies.Controller(), r.Orphans.Controller(), r.Machines.Controller(), r.Agents.Controller(), r.Tokens.Controller()}
+	return []setup.Controller{
+		r.Emergencies.Controller(), r.Orphans.Controller(), r.Machines.Controller(), r.Fleets.Controller(), r.Agents.Controller(), r.Tokens.Controller(),
+	}
 }

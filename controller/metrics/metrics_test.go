@@ -155,7 +155,7 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 		{Type: v1alpha1.ConditionSharedOutage, Status: metav1.ConditionTrue},
 	}})
 	expect(t, registry, "fivespot_shared_outage_machines", `
-		# HELP fivespot_shared_outage_machines Machines that do not work for a cause that others share, and are not replaced.
+		# HELP fivespot_shared_outage_machines Machines that do not work for a cause that others share.
 		# TYPE fivespot_shared_outage_machines gauge
 		fivespot_shared_outage_machines 1
 	`)

@@ -78,7 +78,7 @@ func RegisterState(registry prometheus.Registerer, sources Sources) error {
 		unarmed:    gauge("unarmed_nodes", "Nodes that have been without an armed agent for two minutes."),
 		broken:     gauge("broken_machines", "Machines that were replaced and do not work yet."),
 		unresolved: gauge("unresolved_schedules", "ScheduledMachines whose schedule provider gives no answer."),
-		outage:     gauge("shared_outage_machines", "Machines that do not work for a cause that others share, and are not replaced."),
+		outage:     gauge("shared_outage_machines", "Machines that do not work for a cause that others share."),
 		children:   gauge("child_clusters", "Child clusters of ScheduledMachines by state: connected or lost.", "state"),
 		leader:     gauge("leader", "1 on the leader, 0 on a standby replica."),
 		suspended:  gauge("eject_suspended", "1 while --suspend-eject suspends the removals that Nodes request."),

@@ -13,14 +13,12 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -112,22 +110,6 @@ func (r *Reconciler) describeFormerUser(ctx context.Context, s *scope, address s
 	return "", err
 }
 
-// yieldAddress replaces the Machine of a host that has moved, if another machine waits for its former
-// address.
-func (r *Reconciler) yieldAddress(ctx context.Context, s *scope) (wait, error) {
-	former := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
-	if former == "" || former == addressOf(s.sm) || s.child == nil {
-		return wait{}, nil
-	}
-	others, err := childcluster.MachinesOf(ctx, r.Client, childcluster.Key(s.sm))
-	for _, other := range others {
-		if addressOf(other) == former && meta.IsStatusConditionTrue(other.Status.Conditions, v1alpha1.ConditionAddressInUse) {
-			return r.beginReplacement(ctx, s, v1alpha1.ReasonAddressInUse, "The machine has joined at an address that is now that of "+other.Name, "No action is needed")
-		}
-	}
-	return wait{until: s.after(healthCheckInterval)}, err
-}
-
 // usesHost reports whether another ScheduledMachine has a Machine on the host, or keeps the host for
 // its owner after a reclaim. In another namespace, a Machine that cannot log in counts only for
 // joinLimit, and one that was set up at another address or by a Job does not count: a tenant must
@@ -151,7 +133,9 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 	first, recorded := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	provisioned, _ := capi.InfrastructureReady(machine)
 	mayJoin := k0smotron.FailureMessage(object) == "" && s.now.Sub(machine.GetCreationTimestamp().Time) < joinLimit
-	return loginAddress(object) == address && (!recorded || first == address) && (provisioned || mayJoin), nil
+	createdForIt := !recorded || first == address
+	onHost := provisioned || mayJoin
+	return loginAddress(object) == address && createdForIt && onHost, nil
 }
 
 // withoutNames logs an error about another tenant's object, and returns one that may be shown in the

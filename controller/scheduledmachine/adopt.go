@@ -16,26 +16,22 @@ import (
 )
 
 // adopt makes the ScheduledMachine the owner of a Machine that was restored from a backup or moved
-// to this management cluster, and of the objects that it refers to. It returns nil for any other
-// Machine. The Machine is patched last, so that an interrupted adoption is repeated.
-func (r *Reconciler) adopt(ctx context.Context, s *scope, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	if !capi.Restored(machine, s.sm) {
-		return nil, nil
+// to this management cluster, and of the objects that it refers to. The Machine is patched last, so
+// that an interrupted adoption is repeated.
+func (r *Reconciler) adopt(ctx context.Context, s *scope) (wait, error) {
+	if s.restored == nil {
+		return wait{}, nil
 	}
-	objects, err := r.restoredObjects(ctx, s, machine)
-	if err != nil || objects == nil {
-		return nil, err
-	}
-	for _, object := range objects {
+	for _, object := range s.restored {
 		before := object.DeepCopy()
 		capi.Adopt(object, s.sm)
 		if err := r.Client.Patch(ctx, object, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})); err != nil {
-			return nil, fmt.Errorf("adopting %s %s: %w", object.GetKind(), object.GetName(), err)
+			return wait{}, fmt.Errorf("adopting %s %s: %w", object.GetKind(), object.GetName(), err)
 		}
 	}
 	ctrl.LoggerFrom(ctx).Info("Adopted a restored Machine")
 	events.Adopted(r.Events, s.sm)
-	return objects[len(objects)-1], nil
+	return wait{}, nil
 }
 
 // restoredObjects returns the bootstrap object, the infrastructure object and the Machine. It

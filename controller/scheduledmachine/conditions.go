@@ -13,6 +13,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // verdict is the status, reason and message of a condition.
@@ -109,7 +110,7 @@ func (s *scope) machineReady() verdict {
 		return no(v1alpha1.ReasonWaitingForBootstrap, cmp.Or(why, "Waiting for the bootstrap provider to create the bootstrap data"))
 	}
 	if ready, why := capi.InfrastructureReady(s.machine); !ready {
-		return no(v1alpha1.ReasonWaitingForInfrastructure, cmp.Or(s.joinFailure, why, "Waiting for the infrastructure provider to set up the host"))
+		return no(v1alpha1.ReasonWaitingForInfrastructure, cmp.Or(explainFailure(s), why, "Waiting for the infrastructure provider to set up the host"))
 	}
 	switch reachable := s.condition(v1alpha1.ConditionChildClusterReachable); {
 	case s.identity.Mismatch != "":
@@ -121,13 +122,29 @@ func (s *scope) machineReady() verdict {
 	case s.node == nil:
 		return no(v1alpha1.ReasonWaitingForNode, "Waiting for the Node to join its cluster. If that lasts, on the host: journalctl -u k0sworker")
 	case !s.node.Ready:
-		message := "The Node is not Ready; check that the host is on, and `kubectl describe node` in the child cluster"
-		if s.node.Message != "" {
-			message += ". The Node reports: " + reclaim.CleanReason(s.node.Message) // untrusted
-		}
-		return no(v1alpha1.ReasonNodeNotReady, message)
+		return no(v1alpha1.ReasonNodeNotReady, notReadyMessage(s))
 	}
 	return yes(v1alpha1.ReasonNodeReady, "")
+}
+
+// explainFailure returns the likely cause of a join that has failed although the host answers, or "".
+func explainFailure(s *scope) string {
+	if failure := s.joinFailure(); failure != "" && s.host.Answers {
+		return k0smotron.ExplainFailure(failure)
+	}
+	return ""
+}
+
+func notReadyMessage(s *scope) string {
+	if s.node.Silent && s.lacks != "" {
+		return "The host is on, but its kubelet does not report. It cannot reach the child cluster, or has cleaned itself because " +
+			"its owner needed it during an outage. The machine is replaced if that lasts. On the host: journalctl -u k0sworker -u 5spot-guard"
+	}
+	message := "The Node is not Ready; check that the host is on, and `kubectl describe node` in the child cluster"
+	if s.node.Message != "" {
+		message += ". The Node reports: " + reclaim.CleanReason(s.node.Message) // untrusted
+	}
+	return message
 }
 
 func (s *scope) nodeTainted() verdict {
@@ -135,7 +152,7 @@ func (s *scope) nodeTainted() verdict {
 	switch {
 	case len(s.sm.Spec.NodeTaints) == 0 && len(s.sm.Status.AppliedNodeTaints) == 0:
 		return yes(v1alpha1.ReasonNoTaints, "spec.nodeTaints is empty")
-	case s.machine == nil || s.node == nil && reachable.status == metav1.ConditionTrue:
+	case s.machine == nil, s.node == nil && reachable.status == metav1.ConditionTrue:
 		return no(v1alpha1.ReasonNoNode, "There is no Node to apply the taints to")
 	case s.node == nil:
 		return unknown(v1alpha1.ReasonNotConnected, reachable.message)

@@ -2,9 +2,10 @@
 // opens, drains and deletes it when the schedule closes, and cleans up when the ScheduledMachine is
 // deleted.
 //
-// Each reconcile observes the objects (observe.go), decides on a state (state.go), runs the steps of
-// that state (lifecycle.go), and writes the status (status.go). The steps are in the file with the
-// name of their state.
+// Each reconcile observes the objects and the host (observe.go, health.go), decides on a state
+// (state.go), runs the steps of that state (lifecycle.go), and writes the status (status.go). Most
+// steps are in the file with the name of their state. Those that remove a Machine are in remove.go.
+// What happens to a machine that does not work is decided in package repair.
 //
 // It never creates a Machine while a reclaim holds the machine out (package emergency). To be sure
 // of that with a stale cache, it first reads from the API server that the Machine does not exist,

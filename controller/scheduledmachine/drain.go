@@ -42,10 +42,6 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 	}
 	record := s.sm.Status.Shutdown
 	if record.DrainedAt != nil && s.node != nil {
-		s.drained = metrics.Drained // nodeDrainTimeout does not limit the wait for volumes
-		if end := s.drainEnd(); !end.IsZero() && !record.DrainedAt.Time.Before(end) {
-			s.drained = metrics.DrainTimedOut
-		}
 		return wait{}, nil
 	}
 	if record.DrainStartedAt == nil {
@@ -54,7 +50,6 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 	end := s.drainEnd()
 	if s.reached(end) {
 		ctrl.LoggerFrom(ctx).Info("The drain timed out", "node", name)
-		s.drained = metrics.DrainTimedOut
 		return wait{}, nil
 	}
 	if s.child == nil {
@@ -90,18 +85,38 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wa
 	case len(left) > 0:
 		return draining(left.RequeueAfter(), "Draining Node %s, pods left: %d. %s", s.node.Name, len(left), left)
 	}
-	s.drained = metrics.Drained
 	return wait{}, nil
+}
+
+// drainResult returns how a drain that is over has ended, or "" if there was none. nodeDrainTimeout does
+// not limit the wait for volumes, which begins at drainedAt.
+func (s *scope) drainResult() metrics.Drain {
+	shutdown := s.sm.Status.Shutdown
+	if s.state() != leaving || s.clusterDeleted() || shutdown.DrainStartedAt == nil {
+		return ""
+	}
+	ended := s.now
+	if shutdown.DrainedAt != nil {
+		ended = shutdown.DrainedAt.Time
+	}
+	switch end := s.drainEnd(); {
+	case !end.IsZero() && !ended.Before(end):
+		return metrics.DrainTimedOut
+	case s.node == nil:
+		return ""
+	}
+	return metrics.Drained
 }
 
 // awaitVolumes waits until the kubelet has unmounted the volumes of the pods, and ends those that
 // still have one when the drain times out. Without Node and kubelet, the attach/detach controller
 // would block the volumes for six minutes.
 func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
-	if s.drained == "" || !s.node.UsesVolumes() || s.node.OutOfService {
+	result := s.drainResult()
+	if result == "" || !s.node.UsesVolumes() || s.node.OutOfService {
 		return wait{}, nil
 	}
-	record, timedOut := s.sm.Status.Shutdown, s.drained == metrics.DrainTimedOut
+	record, timedOut := s.sm.Status.Shutdown, result == metrics.DrainTimedOut
 	if record.DrainedAt == nil {
 		record.DrainedAt = new(microtime(s.now))
 	}

@@ -117,8 +117,8 @@ func (r *Reconciler) annotate(ctx context.Context, s *scope, doing string, annot
 
 // releasedByUser reports whether a user has ended the hold.
 func (s *scope) releasedByUser() bool {
-	return s.sm.Annotations[v1alpha1.ReleaseAnnotation] == s.sm.Status.Reclaim.ID ||
-		s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule && s.sm.ScheduleDisabledByReclaim() && s.sm.Spec.IsEnabled()
+	enabledAgain := s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule && s.sm.ScheduleDisabledByReclaim() && s.sm.Spec.IsEnabled()
+	return s.sm.Annotations[v1alpha1.ReleaseAnnotation] == s.sm.Status.Reclaim.ID || enabledAgain
 }
 
 // disableSchedule sets the spec's EnabledField to false, once for each reclaim. The same patch
@@ -154,7 +154,7 @@ func (s *scope) heldMessage() string {
 	if !s.sm.Spec.Returns() || record.ReturnsAt == nil {
 		return message + s.releaseCommand()
 	}
-	if s.fault != nil {
+	if s.faultReason() == v1alpha1.ReasonInvalidSchedule {
 		return message + "Its schedule is invalid"
 	}
 	ref := s.sm.Spec.Schedule

@@ -7,10 +7,13 @@ import (
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
 
-// probeHost sets s.host. It waits unless the Machine can be created or deleted now, because the host
-// answers or is given up.
+// probeHost waits unless the Machine can be created or deleted now, because the host answers or is
+// given up. s.host has the details afterwards.
 func (r *Reconciler) probeHost(ctx context.Context, s *scope) (_ wait, err error) {
-	s.host, err = r.Hosts.Check(ctx, s.sm, s.machine, s.node, s.now)
+	if !s.probed {
+		s.host, err = r.Hosts.Check(ctx, s.sm, s.machine, s.node, s.now)
+		s.probed = err == nil
+	}
 	if s.host.Waiting == "" {
 		return wait{}, err
 	}

@@ -4,16 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
 	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/controller/repair"
 )
 
 // bootstrapLimit is how long the deletion of a Machine waits for its bootstrap data. A provider that
@@ -33,14 +33,13 @@ func (s *scope) expeditedFrom() time.Time {
 	switch {
 	case s.replacing():
 		return s.now
-	case !s.unarmed() || s.predatesAgentCheck():
+	case !s.lacksAgent():
 		return time.Time{}
 	}
-	since := []time.Time{s.since(v1alpha1.ConditionAgentReady), s.node.NotArmedSince}
-	return slices.MaxFunc(since, time.Time.Compare).Add(agentTimeout)
+	return agentconfig.UnarmedSince(s.sm, s.node).Add(repair.AgentTimeout)
 }
 
-// beginShutdown creates the record of this Machine's shutdown if there is none. Times in the
+// beginShutdown creates status.shutdown for this Machine if there is none. Times in the
 // future, from a wrong clock or a manual edit, are corrected, because they would delay the
 // shutdown. After a pause of the Cluster the timeouts start again. Otherwise they would be over,
 // and the pods would be deleted without a drain.
@@ -102,30 +101,16 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (wait, error) {
 	return r.probeHost(ctx, s)
 }
 
-// deleteMachine deletes the Machine, unless the ScheduledMachine has changed since it was read.
-func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) (wait, error) {
-	same, err := r.isUnchanged(ctx, s)
-	if err != nil || !same {
-		return wait{}, err
-	}
-	if err := capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID()); err != nil {
-		return wait{}, err
-	}
-	ctrl.LoggerFrom(ctx).Info("Machine deleted")
-	r.reportDrain(s)
-	return wait{reason: v1alpha1.ReasonMachineDeleting, message: capi.AwaitingMachine}, nil
-}
-
 // reportDrain records the result of the drain once. If the condition ShuttingDown already has the
 // reason MachineDeleting, the Machine was deleted before and the cache is stale. After a timeout,
 // the last message of that condition has the remaining pods.
-func (r *Reconciler) reportDrain(s *scope) {
+func (r *Reconciler) reportDrain(s *scope, result metrics.Drain) {
 	last := s.condition(v1alpha1.ConditionShuttingDown)
-	if s.drained == "" || last.reason == v1alpha1.ReasonMachineDeleting {
+	if result == "" || last.reason == v1alpha1.ReasonMachineDeleting {
 		return
 	}
-	r.Metrics.Drain(s.drained)
-	if s.drained != metrics.DrainTimedOut {
+	r.Metrics.Drain(result)
+	if result != metrics.DrainTimedOut {
 		return
 	}
 	if last.reason != v1alpha1.ReasonDraining && last.reason != v1alpha1.ReasonNotConnected {

@@ -197,12 +197,11 @@ func TestReportDrain_ReportsTimeoutOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, time.Hour)
-			s.drained = tt.drained
 			s.set(v1alpha1.ConditionShuttingDown, yes(tt.last.reason, tt.last.message))
 			counted, err := metrics.New(prometheus.NewRegistry(), time.Now)
 			require.NoError(t, err)
 			var events sent
-			(&Reconciler{Events: &events, Metrics: counted}).reportDrain(s)
+			(&Reconciler{Events: &events, Metrics: counted}).reportDrain(s, tt.drained)
 			require.Equal(t, tt.want, events)
 		})
 	}

@@ -11,15 +11,16 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
-	"5spot.finos.org/node-reclaim/controller/metrics"
 )
 
 // cancelShutdown cancels a shutdown when the schedule opens again, or when a silent Node is back.
 func cancelShutdown(ctx context.Context, s *scope) (wait, error) {
-	if _, joined := capi.NodeRef(s.machine); joined && (s.child == nil || s.identity.Mismatch != "") {
+	_, joined := capi.NodeRef(s.machine)
+	if nodeUnknown := s.child == nil || s.identity.Mismatch != ""; joined && nodeUnknown {
 		return wait{}, nil // retried when the child cluster is reachable and the Node's identity is clear
 	}
-	if err := s.returnToService(ctx); err != nil && (apierrors.IsConflict(err) || !childcluster.Moved(err)) {
+	err := returnToService(ctx, s)
+	if nodeGone := childcluster.Moved(err) && !apierrors.IsConflict(err); err != nil && !nodeGone {
 		return wait{}, err
 	}
 	s.sm.Status.Shutdown = nil
@@ -28,32 +29,25 @@ func cancelShutdown(ctx context.Context, s *scope) (wait, error) {
 
 // returnToService removes the shutdown's cordon and taint. A cordon of an administrator is kept.
 // Without status.shutdown, as after a restore, the Node's own marks count.
-func (s *scope) returnToService(ctx context.Context) error {
-	record := s.sm.Status.Shutdown
-	if s.node == nil || record == nil && !s.node.Cordoned && !s.node.OutOfService {
+func returnToService(ctx context.Context, s *scope) error {
+	if s.node == nil {
+		return nil
+	}
+	shutdown := s.sm.Status.Shutdown
+	if shutdown == nil && !s.node.Cordoned && !s.node.OutOfService {
 		return nil
 	}
 	live, err := s.child.LiveNode(ctx, s.node.Name) // the informer cache may lag behind the last change
 	if live == nil {
 		return err
 	}
-	own := live.Cordoned || record == nil && live.OutOfService || record != nil && record.CordonedNodeUID == live.UID
+	recorded := shutdown != nil && shutdown.CordonedNodeUID == live.UID
+	restored := shutdown == nil && live.OutOfService
+	own := live.Cordoned || recorded || restored
 	if !own && !live.OutOfService {
 		return nil
 	}
 	return drain.ReturnToService(ctx, s.child, live, live.Unschedulable && !own)
-}
-
-// awaitAgent reports an agent that is overdue in the message of the phase Active.
-func awaitAgent(_ context.Context, s *scope) (wait, error) {
-	c := s.condition(v1alpha1.ConditionAwaitingNode)
-	if c.reason != v1alpha1.ReasonAgentNotArmed || !s.isConfirmed(v1alpha1.ConditionAwaitingNode) {
-		return wait{}, nil
-	}
-	if overdue := s.since(v1alpha1.ConditionAwaitingNode).Add(metrics.ArmingDelay); !s.reached(overdue) {
-		return wait{until: overdue}, nil
-	}
-	return wait{message: c.message + ". " + s.condition(v1alpha1.ConditionAgentReady).message}, nil
 }
 
 // lentTo returns the value of LentToAnnotation.

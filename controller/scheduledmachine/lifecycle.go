@@ -27,19 +27,20 @@ func (r *Reconciler) lifecycle() map[state]row {
 		heldOut:    {v1alpha1.PhaseDisabled, v1alpha1.ReasonEmergencyReclaim, []step{awaitRelease}},
 		terminated: {v1alpha1.PhaseTerminated, v1alpha1.ReasonKillSwitch, []step{awaitKillSwitch}},
 		waitingToJoin: {v1alpha1.PhasePending, v1alpha1.ReasonPending, []step{
-			r.awaitCluster, awaitResume("no machine is created"), awaitBackoff, r.awaitTurn, r.createMachine,
+			awaitCluster, awaitResume("no machine is created"), awaitBackoff, r.awaitTurn, r.createMachine,
 		}},
 		joining: {v1alpha1.PhasePending, "", []step{
-			awaitResume("its join is not retried"), cancelShutdown, r.followCorrection, r.followJoin, r.detectOutage, r.checkHealth,
+			awaitResume("its join is not retried"), cancelShutdown, r.deleteAbandonedMachine, r.deleteOutdatedMachine, r.followJoin,
+			reportHealth, r.replaceBrokenMachine,
 		}},
 		lent: {v1alpha1.PhaseActive, "", []step{
-			awaitResume("its Node is not changed"), cancelShutdown, r.applyTaints, r.yieldAddress, r.detectOutage, r.checkHealth, awaitAgent,
+			awaitResume("its Node is not changed"), cancelShutdown, r.applyTaints, r.replaceMovedMachine, reportHealth, r.replaceBrokenMachine, awaitAgent,
 		}},
 		unready: {v1alpha1.PhasePending, "", []step{
-			awaitResume("the machine is not replaced"), cancelShutdown, watchSilence, r.detectOutage, r.checkHealth,
+			awaitResume("the machine is not replaced"), cancelShutdown, r.deleteAbandonedMachine, watchSilence, reportHealth, r.replaceBrokenMachine,
 		}},
 		silent: {v1alpha1.PhasePending, "", []step{
-			awaitResume("its pods are not released"), r.detectOutage, r.checkSilentHost, r.checkHealth,
+			awaitResume("its pods are not released"), r.deleteAbandonedMachine, r.releaseSilentHost, reportHealth, r.replaceBrokenMachine,
 		}},
 		leaving: {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{
 			awaitResume("the machine is not removed"), recordShutdown, r.releasePods, r.awaitGrace, r.drain, awaitVolumes,
@@ -53,24 +54,20 @@ func (r *Reconciler) lifecycle() map[state]row {
 	}
 }
 
-// observation returns the steps that collect the facts. None of them waits.
+// observation returns the steps that fill the scope. None of them waits, or writes to an API server.
 func (r *Reconciler) observation() []step {
-	return []step{
-		r.readSchedule,
-		r.updateHold, // its message has the next opening of the schedule
-		r.readCluster,
-		r.readMachine,
-		r.migrate,            // needs the Machine
-		r.checkTemplates,     // needs the schedule and the Machine
-		r.readNode,           // needs the Machine
-		planTaints,           // needs the Node
-		r.advanceReplacement, // needs all of the above
-	}
+	return []step{r.readSchedule, r.readCluster, r.readMachine, r.readNode, planTaints, r.inspectHost, r.diagnose, r.readDecision}
 }
 
-// upkeep returns the steps that follow in every state. They are independent, and none of them waits.
+// preparation returns the steps that precede those of every state, and may change which state that is.
+// None of them waits.
+func (r *Reconciler) preparation() []step {
+	return []step{deleteUnprotectedPods, r.updateHold, r.adopt, r.migrate, r.checkTemplates, recordCreation, updateReplacement}
+}
+
+// upkeep returns the steps that follow those of every state. None of them waits.
 func (r *Reconciler) upkeep() []step {
-	return []step{r.leaveJoinQueue, r.wakeHost, r.markNode, r.checkHostClean}
+	return []step{r.wakeHost, r.markNode, r.checkHostClean}
 }
 
 // step is one idempotent part of a reconcile. It never sleeps: it returns what it waits for.
@@ -84,6 +81,8 @@ type wait struct {
 	reason string
 	// until is when the step has to run again; zero if a watch event reports the change.
 	until time.Time
+	// inJoinQueue keeps the machine's place in the join queue. A reconcile without it frees the place.
+	inJoinQueue bool
 }
 
 // run runs steps until one of them waits or an API server fails. A Fault does not end them.
@@ -97,7 +96,8 @@ func (s *scope) run(ctx context.Context, steps []step) {
 			s.fault = err
 			return
 		}
-		s.fault, s.wake = errors.Join(s.fault, err), s.next(s.wake, result.until)
+		s.fault, s.requeue = errors.Join(s.fault, err), s.next(s.requeue, result.until)
+		s.keepsPlace = s.keepsPlace || result.inJoinQueue
 		if result.message != "" {
 			s.waiting = result
 			return

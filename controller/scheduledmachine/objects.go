@@ -48,7 +48,7 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 	}
 	s.sm.Status.LastScheduledTime = new(metav1.NewTime(s.now))
 	ctrl.LoggerFrom(ctx).Info("Machine created")
-	return wait{message: creatingMessage}, nil
+	return wait{message: creatingMessage, inJoinQueue: true}, nil
 }
 
 // ensure creates an object unless it exists and belongs to the ScheduledMachine. obstacle is the
@@ -87,7 +87,7 @@ func (r *Reconciler) keepOrReplace(ctx context.Context, s *scope, there, object 
 		return r.replace(ctx, s, there, object)
 	case owner != nil && owner.Kind == "Machine" && owner.Name == s.sm.Name:
 		machine, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm))
-		if err != nil || machine != nil && machine.GetUID() == owner.UID {
+		if inUse := machine != nil && machine.GetUID() == owner.UID; err != nil || inUse {
 			return creatingMessage, err // another replica has created the Machine in the meantime
 		}
 		return r.replace(ctx, s, there, object) // it is deleted with its Machine
@@ -99,7 +99,10 @@ func (r *Reconciler) keepOrReplace(ctx context.Context, s *scope, there, object 
 // discovered it.
 func isUnserved(err error) bool {
 	status := apierrors.APIStatus(nil)
-	return apierrors.IsNotFound(err) && errors.As(err, &status) && (status.Status().Details == nil || status.Status().Details.Kind != "namespaces")
+	if !apierrors.IsNotFound(err) || !errors.As(err, &status) {
+		return false
+	}
+	return status.Status().Details == nil || status.Status().Details.Kind != "namespaces"
 }
 
 // describeTerminating returns the message about an object of the previous Machine that is being

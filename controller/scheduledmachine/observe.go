@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -15,10 +17,11 @@ func (s *scope) state() state { return decide(s.facts()) }
 // was Ready counts as Ready.
 func (s *scope) facts() facts {
 	status := &s.sm.Status
+	wasReady := s.child == nil && status.NodeRef != nil && s.before.Status.Phase == v1alpha1.PhaseActive
 	f := facts{
 		deleted: s.deleted(), killSwitch: s.sm.Spec.KillSwitch, heldOut: status.Reclaim.Holds(), disabled: !s.sm.Spec.IsEnabled(),
 		open: status.InSchedule, fault: s.fault != nil, replacing: s.replacing(), clusterDeleted: s.clusterDeleted(),
-		ready: s.hasReadyNode() || s.child == nil && status.NodeRef != nil && s.before.Status.Phase == v1alpha1.PhaseActive,
+		ready: s.hasReadyNode() || wasReady,
 	}
 	if s.machine != nil {
 		f.machine, f.machineDeleted = true, s.machine.GetDeletionTimestamp() != nil
@@ -54,25 +57,31 @@ func (r *Reconciler) readCluster(ctx context.Context, s *scope) (wait, error) {
 // the ScheduledMachine is never changed.
 func (r *Reconciler) readMachine(ctx context.Context, s *scope) (wait, error) {
 	found, err := capi.GetMachine(ctx, r.Client, r.Version, key(s.sm))
-	if err == nil && found != nil {
-		if capi.OwnedBy(found, s.sm) {
-			s.machine = found
-			return wait{}, nil
-		}
-		s.machine, err = r.adopt(ctx, s, found)
-	}
 	switch {
-	case err != nil || s.machine != nil:
+	case err != nil:
 		return wait{}, err
-	case s.deleted():
+	case found != nil && capi.OwnedBy(found, s.sm):
+		s.machine = found
 		return wait{}, nil
 	case found != nil && capi.Restored(found, s.sm):
-		return wait{}, &Fault{Reason: v1alpha1.ReasonNameTaken, Message: fmt.Sprintf("Machine %s was created for an earlier ScheduledMachine with this name, "+
-			"but its bootstrap or infrastructure object was not. To replace it: kubectl -n %s delete machine %s", s.sm.Name, s.sm.Namespace, s.sm.Name)}
+		return wait{}, r.readRestoredMachine(ctx, s, found)
+	case s.deleted():
+		return wait{}, nil
 	case found != nil:
 		return wait{}, foreign("Machine", s.sm)
 	}
 	return wait{}, r.rejectOtherName(ctx, s)
+}
+
+func (r *Reconciler) readRestoredMachine(ctx context.Context, s *scope, machine *unstructured.Unstructured) (err error) {
+	if s.restored, err = r.restoredObjects(ctx, s, machine); s.restored != nil {
+		s.machine = s.restored[len(s.restored)-1]
+	}
+	if err != nil || s.machine != nil || s.deleted() {
+		return err
+	}
+	return &Fault{Reason: v1alpha1.ReasonNameTaken, Message: fmt.Sprintf("Machine %s was created for an earlier ScheduledMachine with this name, "+
+		"but its bootstrap or infrastructure object was not. To replace it: kubectl -n %s delete machine %s", s.sm.Name, s.sm.Namespace, s.sm.Name)}
 }
 
 func foreign(kind string, sm *v1alpha1.ScheduledMachine) error {

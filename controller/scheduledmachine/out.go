@@ -34,13 +34,14 @@ const selfCleanDelay = 3 * time.Minute
 func (r *Reconciler) checkHostClean(ctx context.Context, s *scope) (wait, error) {
 	conditions := &s.sm.Status.Conditions
 	was := meta.FindStatusCondition(*conditions, v1alpha1.ConditionHostNotClean)
-	if s.machine != nil || s.deleted() || was == nil && !s.hostHasLeft() {
+	if inDoubt := was != nil || s.hostHasLeft(); s.machine != nil || s.deleted() || !inDoubt {
 		meta.RemoveStatusCondition(conditions, v1alpha1.ConditionHostNotClean)
 		return wait{}, nil
 	}
 	reason, message := r.Hosts.NotClean(ctx, s.sm)
 	if reason == "" {
-		if was == nil || was.Reason == v1alpha1.ReasonHostCleansUp && s.reached(was.LastTransitionTime.Add(selfCleanDelay)) {
+		cleanedItself := was != nil && was.Reason == v1alpha1.ReasonHostCleansUp && s.reached(was.LastTransitionTime.Add(selfCleanDelay))
+		if was == nil || cleanedItself {
 			meta.RemoveStatusCondition(conditions, v1alpha1.ConditionHostNotClean)
 			return wait{}, nil
 		}
@@ -57,7 +58,8 @@ func (s *scope) hostHasLeft() bool {
 	if last.MachineRef == nil || s.sm.Annotations[v1alpha1.AbandonAnnotation] == string(last.MachineRef.UID) {
 		return false
 	}
-	return last.ProviderID != "" || last.Reclaim != nil && last.Reclaim.MachineUID == last.MachineRef.UID
+	reclaimed := last.Reclaim != nil && last.Reclaim.MachineUID == last.MachineRef.UID
+	return last.ProviderID != "" || reclaimed
 }
 
 // unlessHostNotClean keeps the condition Ready False until the host is clean.

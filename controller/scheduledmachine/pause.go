@@ -20,9 +20,10 @@ func awaitResume(consequence string) step {
 
 // paused reports whether the Cluster is paused or the ScheduledMachine has the annotation that
 // pauses objects of Cluster API. The controller then changes neither Machine nor Node, except in an
-// emergency removal.
+// emergency removal. A Node without an agent still loses its pods.
 func (s *scope) paused() bool {
-	return s.cluster != nil && capi.Paused(s.cluster) || capi.HasPausedAnnotation(s.sm)
+	clusterPaused := s.cluster != nil && capi.Paused(s.cluster)
+	return clusterPaused || capi.HasPausedAnnotation(s.sm)
 }
 
 // pausedMessage returns the consequence of the pause and how to end it.

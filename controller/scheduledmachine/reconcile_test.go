@@ -19,6 +19,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/fleet"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
@@ -71,7 +72,7 @@ func newFixture(t *testing.T, changes ...func(*v1alpha1.ScheduledMachine)) *fixt
 			d.writes = append(d.writes, write)
 			return run()
 		}),
-		Live: d.management, Children: children.Cache, Version: capi.V1Beta2, Metrics: counted, Events: d.recorder, Now: func() time.Time { return d.now },
+		Live: d.management, Fleets: &fleet.Reconciler{}, Children: children.Cache, Version: capi.V1Beta2, Metrics: counted, Events: d.recorder, Now: func() time.Time { return d.now },
 		Hosts: hostprobe.Hosts{Live: d.management, Probe: func(_ context.Context, address string) bool {
 			require.Equal(t, "10.0.0.1:22", address)
 			return d.up

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,6 +23,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/fleet"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/queueing"
@@ -61,6 +61,8 @@ type Reconciler struct {
 	rulesRight rulesRight
 	// Hosts checks whether a host is up before its Machine is created or deleted.
 	Hosts hostprobe.Hosts
+	// Fleets decides what happens to machines that do not work.
+	Fleets *fleet.Reconciler
 	// LateCordon cordons a Node when its drain begins, instead of when its schedule closes.
 	LateCordon bool
 	// Joins limits the hosts that join at the same time.
@@ -74,8 +76,6 @@ type Reconciler struct {
 
 	// creating has the addresses of the hosts for which a reconcile is about to create a Machine.
 	creating sync.Map
-	// started is the time of the first reconcile of this process.
-	started atomic.Pointer[time.Time]
 }
 
 // Controller describes the controller.
@@ -93,6 +93,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Sources: []source.Source{
 			source.Func(r.watchProviders),
 			source.Func(r.Joins.start),
+			r.Fleets.Source(),
 			queueing.NodeSource(r.Client, r.Children, nodeMatters),
 			queueing.ConnectionSource(r.Client, r.Children),
 		},
@@ -167,9 +168,10 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 		return ctrl.Result{}, nil // package emergency writes this status until the removal is complete
 	}
 	s, table := newScope(sm, r.Now()), r.lifecycle()
-	r.started.CompareAndSwap(nil, new(s.now))
 	s.run(ctx, r.observation())
+	s.run(ctx, r.preparation())
 	s.run(ctx, table[s.state()].steps)
+	r.leaveJoinQueue(s)
 	s.run(ctx, r.upkeep())
 	s.updateStatus(table[s.state()]) // a step may have changed the state
 	if retry(s.fault) {
@@ -220,8 +222,7 @@ func nodeMatters(old, node *childcluster.Node) bool {
 	if old == nil || node == nil {
 		return true
 	}
+	unmounted := old.UsesVolumes() && !node.UsesVolumes() // awaitVolumes waits for that
 	return old.UID != node.UID || old.Ready != node.Ready || old.ProviderID != node.ProviderID ||
-		old.Silent != node.Silent || !old.SameTaints(node) ||
-		old.Unclaimed != node.Unclaimed ||
-		old.UsesVolumes() && !node.UsesVolumes() // awaitVolumes waits for that
+		old.Silent != node.Silent || !old.SameTaints(node) || old.Unclaimed != node.Unclaimed || unmounted
 }

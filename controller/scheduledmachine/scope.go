@@ -11,7 +11,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
-	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/controller/repair"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 )
 
@@ -26,32 +26,41 @@ type scope struct {
 	// Set by the observation. Objects that do not exist are nil.
 	schedule         schedule.Schedule
 	cluster, machine *unstructured.Unstructured
-	identity         capi.Identity
+	// restored has the Machine's objects, and then the Machine, if they are not adopted yet.
+	restored []*unstructured.Unstructured
+	identity capi.Identity
 	// child is nil while the child cluster is unreachable; childErr is then the cause.
 	child    *childcluster.Connection
 	childErr error
 	// nodeGone reports whether the Node had registered and no longer exists.
 	node     *childcluster.Node
 	nodeGone bool
+	// taints and taintErr are updated when the taints are applied.
 	taints   taintPlan
+	taintErr error
+	// infrastructure is only read while no kubelet reports for a Machine that should work.
+	infrastructure *unstructured.Unstructured
+	// lacks is the reason of the condition AwaitingNode, or "".
+	lacks string
+	// decision is that of package repair, if decided is true.
+	decision repair.Decision
+	decided  bool
 
-	// Set by the steps of the state.
-	host     hostprobe.Verdict // by probeHost
-	taintErr error             // by planTaints and applyTaints
-	drained  metrics.Drain     // by drain, when it ends
-	// By handleFailedJoin: the likely cause of a failed join, and whether a listed program prevents it.
-	joinFailure string
-	programRuns bool
+	// host is the result of probeHost, if probed is true. A reconcile probes at most once.
+	host   hostprobe.Verdict
+	probed bool
+
+	// Results of the steps. They are read after the last step.
+	waiting wait
+	requeue time.Time
+	// keepsPlace reports whether a step has returned wait.inJoinQueue.
+	keepsPlace bool
 	// confirmed are the types of the conditions that were passed to confirm.
 	confirmed []string
 	// finished reports whether the status must not be written any more.
 	finished bool
-
-	// Set by run: what the state waits for, when the next step is due, and a Fault or the API error
-	// that ended the reconcile.
-	waiting wait
-	wake    time.Time
-	fault   error
+	// fault is a Fault, or the API error that ended the reconcile.
+	fault error
 }
 
 func newScope(sm *v1alpha1.ScheduledMachine, now time.Time) *scope {

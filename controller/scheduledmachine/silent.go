@@ -2,18 +2,9 @@ package scheduledmachine
 
 import (
 	"context"
-	"time"
 
 	"5spot.finos.org/node-reclaim/controller/drain"
-)
-
-const (
-	// silenceDelay is how long a Node is silent before its pods are released although its schedule
-	// is open. A reboot or a short outage of the network takes less.
-	silenceDelay = 10 * time.Minute
-	// silenceCheckInterval is the interval at which its host is probed. The kubelet's return is a
-	// watch event.
-	silenceCheckInterval = 5 * time.Minute
+	"5spot.finos.org/node-reclaim/controller/repair"
 )
 
 // watchSilence requeues the machine for the time at which its state becomes silent.
@@ -21,21 +12,17 @@ func watchSilence(_ context.Context, s *scope) (wait, error) {
 	if s.node == nil || !s.node.Silent {
 		return wait{}, nil
 	}
-	return wait{until: s.node.Since.Add(silenceDelay)}, nil
+	return wait{until: s.node.Since.Add(repair.SilenceTimeout)}, nil
 }
 
-// checkSilentHost releases the pods of a silent Node if its host does not answer either.
-func (r *Reconciler) checkSilentHost(ctx context.Context, s *scope) (wait, error) {
-	_, err := r.probeHost(ctx, s)
-	switch {
-	case err != nil || s.host.Answers:
-	case s.host.Waiting == "": // the host is given up
-		return r.deleteMachine(ctx, s)
-	case s.host.Silent && !s.inOutage():
-		s.beginShutdown() // it records the cordon
-		err = r.takeOutOfService(ctx, s)
+// releaseSilentHost takes the Node out of service when package repair has decided so, if its host does
+// not answer either.
+func (r *Reconciler) releaseSilentHost(ctx context.Context, s *scope) (wait, error) {
+	if s.decision.Action != repair.ReleasePods || !s.host.Silent {
+		return wait{}, nil
 	}
-	return wait{until: s.after(silenceCheckInterval)}, err
+	s.beginShutdown() // status.shutdown records the cordon
+	return wait{}, r.takeOutOfService(ctx, s)
 }
 
 // releasePods takes the Node out of service if it is silent when the machine has to leave, and waits

@@ -1,6 +1,10 @@
 package scheduledmachine
 
-import "time"
+import (
+	"time"
+
+	"5spot.finos.org/node-reclaim/controller/repair"
+)
 
 // state is where a ScheduledMachine is in its life. decide chooses it, and lifecycle has what
 // happens in it.
@@ -30,7 +34,7 @@ const (
 	lent state = "Lent"
 	// unready: the Node has registered, and is not Ready or no longer exists.
 	unready state = "Unready"
-	// silent: the kubelet has not reported for silenceDelay, or not since the Node was taken out of
+	// silent: the kubelet has not reported for repair.SilenceTimeout, or not since the Node was taken out of
 	// service.
 	silent state = "Silent"
 	// leaving: the machine is no longer due or is being replaced, or its Cluster is being deleted.
@@ -78,7 +82,7 @@ func decide(f facts) state {
 		return lent
 	case !f.joined:
 		return joining
-	case f.outOfService, f.silentFor >= silenceDelay:
+	case f.outOfService, f.silentFor >= repair.SilenceTimeout:
 		return silent
 	}
 	return unready

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/controller/repair"
 )
 
 func TestDecide(t *testing.T) {
@@ -32,8 +34,8 @@ func TestDecide(t *testing.T) {
 		"Node Ready":                       {facts{open: true, machine: true, joined: true, ready: true}, lent},
 		"Ready again, and out of service":  {facts{open: true, machine: true, joined: true, ready: true, outOfService: true}, lent},
 		"Node not Ready":                   {facts{open: true, machine: true, joined: true}, unready},
-		"a reboot":                         {facts{open: true, machine: true, joined: true, silentFor: silenceDelay - time.Second}, unready},
-		"silent for ten minutes":           {facts{open: true, machine: true, joined: true, silentFor: silenceDelay}, silent},
+		"a reboot":                         {facts{open: true, machine: true, joined: true, silentFor: repair.SilenceTimeout - time.Second}, unready},
+		"silent for ten minutes":           {facts{open: true, machine: true, joined: true, silentFor: repair.SilenceTimeout}, silent},
 		"boots, and is out of service":     {facts{open: true, machine: true, joined: true, outOfService: true}, silent},
 		"the schedule closes":              {facts{machine: true, joined: true, ready: true}, leaving},
 		"it closes on a silent Node":       {facts{machine: true, joined: true, silentFor: time.Hour}, leaving},

@@ -19,6 +19,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
+	"5spot.finos.org/node-reclaim/controller/repair"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
@@ -123,16 +124,16 @@ func refTo(object *unstructured.Unstructured) *corev1.ObjectReference {
 // requeueAfter returns the time until the next reconcile: the next change of the schedule, or what a
 // step waits for. It returns 0 if only a watch event can change something.
 func (s *scope) requeueAfter() time.Duration {
-	wake := s.wake
+	at := s.requeue
 	if s.fault != nil {
-		wake = s.next(wake, s.after(faultRetryInterval))
+		at = s.next(at, s.after(faultRetryInterval))
 	}
 	for _, edge := range []*metav1.Time{s.sm.Status.NextActivation, s.sm.Status.NextCleanup} {
 		if edge != nil && !s.deleted() { // otherwise the schedule is no longer evaluated
-			wake = s.next(wake, edge.Time, s.after(scheduleCheckInterval))
+			at = s.next(at, edge.Time, s.after(scheduleCheckInterval))
 		}
 	}
-	return max(wake.Sub(s.now), 0)
+	return max(at.Sub(s.now), 0)
 }
 
 // scheduleCheckInterval is the longest requeue interval for a change of the schedule. Timers do not
@@ -149,11 +150,15 @@ const messageLimit = 4096
 func short(text string) string { return strings.ToValidUTF8(text[:min(len(text), messageLimit)], "") }
 
 // flaps reports whether the phase changes only because the Node's readiness has changed again
-// within nodeTimeout. An event for each such change would displace all others.
+// within repair.NodeTimeout. An event for each such change would displace all others.
 func (s *scope) flaps() bool {
 	was, is := s.before.Status.Phase, s.sm.Status.Phase
 	last := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionMachineReady)
-	return (was == v1alpha1.PhaseActive && is == v1alpha1.PhasePending || was == v1alpha1.PhasePending && is == v1alpha1.PhaseActive) &&
-		s.node != nil && s.before.Status.NodeRef != nil && last != nil &&
-		s.now.Sub(last.LastTransitionTime.Time) < min(nodeTimeout, s.machineAge()-time.Second)
+	lost := was == v1alpha1.PhaseActive && is == v1alpha1.PhasePending
+	regained := was == v1alpha1.PhasePending && is == v1alpha1.PhaseActive
+	if !lost && !regained {
+		return false
+	}
+	return s.node != nil && s.before.Status.NodeRef != nil && last != nil &&
+		s.now.Sub(last.LastTransitionTime.Time) < min(repair.NodeTimeout, s.machineAge()-time.Second)
 }

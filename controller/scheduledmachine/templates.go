@@ -24,7 +24,7 @@ func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) (wait, error)
 	current, recorded := last != nil && last.ObservedGeneration == s.sm.Generation, s.sm.Annotations[v1alpha1.ToleratedTemplatesAnnotation]
 	// `kubectl replace` of an unchanged manifest drops the annotation, and keeps the generation.
 	dropped := current && last.Reason == v1alpha1.ReasonUnknownFields && recorded == ""
-	if s.deleted() || current && mayJoin(last.Reason) && !dropped {
+	if accepted := current && mayJoin(last.Reason) && !dropped; s.deleted() || accepted {
 		return wait{}, nil
 	}
 	result, tolerated := r.tryTemplates(ctx, s.sm, dropped || s.predatesTemplateCheck())
@@ -56,8 +56,9 @@ func mayJoin(reason string) bool {
 
 // predatesTemplateCheck reports whether a controller up to 1.2.0 has accepted this spec.
 func (s *scope) predatesTemplateCheck() bool {
-	return s.condition(v1alpha1.ConditionTemplatesValid).reason == "" && s.before.Status.ObservedGeneration == s.before.Generation &&
-		(s.sm.Status.LastScheduledTime != nil || s.condition(v1alpha1.ConditionStalled).reason == "")
+	unchecked := s.condition(v1alpha1.ConditionTemplatesValid).reason == "" && s.before.Status.ObservedGeneration == s.before.Generation
+	accepted := s.sm.Status.LastScheduledTime != nil || s.condition(v1alpha1.ConditionStalled).reason == ""
+	return unchecked && accepted
 }
 
 // tryTemplates returns the condition TemplatesValid, or the zero verdict if the API server has not
@@ -73,8 +74,9 @@ func (r *Reconciler) tryTemplates(ctx context.Context, sm *v1alpha1.ScheduledMac
 		if client.IgnoreAlreadyExists(err) == nil {
 			continue
 		}
+		tolerable := tolerate || isTolerated(sm, object)
 		switch fault := refusalOf(sm, object, err); {
-		case fault.Reason == v1alpha1.ReasonInvalidSpec && (tolerate || isTolerated(sm, object)):
+		case fault.Reason == v1alpha1.ReasonInvalidSpec && tolerable:
 			result = no(v1alpha1.ReasonUnknownFields, "The machine joins without these fields until the template is edited. "+fault.Message)
 			tolerated = strings.TrimSpace(tolerated + " " + object.GetAnnotations()[v1alpha1.TemplateHashAnnotation])
 		case fault.Reason == v1alpha1.ReasonInvalidSpec, apierrors.IsInvalid(err):

@@ -16,12 +16,11 @@ import (
 const creatingMessage = "Creating the Machine"
 
 // awaitCluster waits for the Cluster, without which Cluster API could not delete a Machine.
-func (r *Reconciler) awaitCluster(_ context.Context, s *scope) (wait, error) {
+func awaitCluster(_ context.Context, s *scope) (wait, error) {
 	switch name := s.sm.Spec.ClusterName; {
 	case s.cluster == nil:
 		return wait{message: "Cluster " + name + " does not exist; the Machine is created when it does"}, nil
 	case s.clusterDeleted():
-		r.Joins.end(key(s.sm))
 		return wait{message: "Cluster " + name + " is being deleted; no Machine is created for it"}, nil
 	}
 	return wait{}, nil
@@ -41,32 +40,24 @@ func (r *Reconciler) takeTurn(s *scope) wait {
 	if r.Joins.begin(key(s.sm), queueing.PriorityOf(s.sm), s.now) {
 		return wait{}
 	}
-	return wait{message: "Waiting for other hosts to join first (--max-joins)", until: s.after(joinTurnInterval)}
+	return wait{message: "Waiting for other hosts to join first (--max-joins)", until: s.after(joinTurnInterval), inJoinQueue: true}
 }
 
-// leaveJoinQueue frees the place of a machine that is not going to join.
-func (r *Reconciler) leaveJoinQueue(_ context.Context, s *scope) (wait, error) {
-	if state := s.state(); state != waitingToJoin && state != joining || s.paused() {
+// leaveJoinQueue frees the place of a machine unless a step has kept it. After an API error, a Machine
+// may still be joining.
+func (r *Reconciler) leaveJoinQueue(s *scope) {
+	unknown := retry(s.fault) && s.machine != nil
+	if !s.keepsPlace && !unknown {
 		r.Joins.end(key(s.sm))
 	}
-	return wait{}, nil
 }
 
-// createMachine creates the Machine if the API server has none; see the package comment.
+// createMachine creates the objects if the API server has no Machine (see the package comment), and the
+// host answers, is not in use, and has its turn.
 func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) {
 	if taken, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm)); err != nil || taken != nil {
-		return wait{message: creatingMessage}, err // the Machine is not in the cache yet
+		return wait{message: creatingMessage, inJoinQueue: true}, err // the Machine is not in the cache yet
 	}
-	before := s.sm.Status.LastScheduledTime
-	result, err := r.createOnFreeHost(ctx, s)
-	if _, counted := r.Joins.state(key(s.sm)); counted && s.sm.Status.LastScheduledTime == before {
-		r.Joins.end(key(s.sm)) // no Machine was created
-	}
-	return result, err
-}
-
-// createOnFreeHost creates the objects if the host answers, is not in use, and has its turn.
-func (r *Reconciler) createOnFreeHost(ctx context.Context, s *scope) (wait, error) {
 	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
 		return away, err
 	}

@@ -11,6 +11,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -96,7 +97,8 @@ func (s *scope) updateWakeRecord() {
 // wouldRefuseAgain reports whether the host refuses, and would also do so after it is woken. With
 // lendWhileLocked, a program of an owner who works late does not keep the host out once it is woken.
 func (s *scope) wouldRefuseAgain(woken int32) bool {
-	worksLate := s.sm.Spec.LendWhileLocked && s.programRuns && woken == 0
+	refusal, _ := k0smotron.JoinRefusal(s.joinFailure())
+	worksLate := s.sm.Spec.LendWhileLocked && refusal == k0smotron.ProgramRuns && woken == 0
 	return s.waiting.reason == v1alpha1.ReasonHostRefuses && !worksLate
 }
 

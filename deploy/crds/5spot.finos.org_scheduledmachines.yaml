@@ -1178,10 +1178,10 @@ spec:
                   alone:
                     description: |-
                       alone is true if another machine of the cluster began to work before that, and after the previous
-                      failure. Otherwise the next such machine ends the pause.
+                      failure. Otherwise the next such machine ends the backoff.
                     type: boolean
                   attempts:
-                    description: attempts is their number. The pause between two joins
+                    description: attempts is their number. The backoff between two joins
                       grows with it.
                     format: int32
                     type: integer
@@ -2515,10 +2515,10 @@ spec:
                   alone:
                     description: |-
                       alone is true if another machine of the cluster began to work before that, and after the previous
-                      failure. Otherwise the next such machine ends the pause.
+                      failure. Otherwise the next such machine ends the backoff.
                     type: boolean
                   attempts:
-                    description: attempts is their number. The pause between two joins
+                    description: attempts is their number. The backoff between two joins
                       grows with it.
                     format: int32
                     type: integer

@@ -70,7 +70,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} machines do not work for a cause that they share"
-            description: "They are not replaced. Condition SharedOutage of their ScheduledMachines has what to check."
+            description: "They are replaced one at a time. Condition SharedOutage of their ScheduledMachines has what to check."
             runbook_url: docs/on-call.md#fivespotsharedoutage
         - alert: FiveSpotSlowRemoval
           expr: >-

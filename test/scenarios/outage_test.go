@@ -56,7 +56,7 @@ func wasReplaced(h *sim.Host) bool { return len(h.Events()[v1alpha1.ReasonMachin
 func inOutage(h *sim.Host) bool { return metrics.MachineOf(&h.SM().Status).Outage }
 
 func TestOutage_ReplacesNoMachineAndReleasesNoPods(t *testing.T) {
-	for _, defect := range []sim.Defect{sim.NoAPI, sim.NoNetwork, sim.AgentDead, sim.NotReady} {
+	for _, defect := range []sim.Defect{sim.NoAPI, sim.NoNetwork, sim.NotReady} {
 		t.Run(string(defect), func(t *testing.T) {
 			withFleet(t, 10, func(t *testing.T, w *sim.World, hosts fleet) {
 				hosts.awaitLent(w)
@@ -75,6 +75,21 @@ func TestOutage_ReplacesNoMachineAndReleasesNoPods(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOutage_OfAgentsEndsThePodsAndReplacesOneMachineAtATime(t *testing.T) {
+	withFleet(t, 10, func(t *testing.T, w *sim.World, hosts fleet) {
+		hosts.awaitLent(w)
+		hosts[:8].breakAll(sim.AgentDead)
+		w.Pass(25 * time.Minute)
+		require.Equal(t, 2, hosts.count(func(h *sim.Host) bool { return h.Containers() > 0 }))
+		require.Equal(t, 8, hosts.count(inOutage))
+		require.Equal(t, 1, hosts.count(wasReplaced))
+		hosts.repairAll(sim.AgentDead)
+		hosts.awaitLent(w)
+		require.Equal(t, 1, hosts.count(wasReplaced))
+		require.Zero(t, hosts.count(inOutage))
+	})
 }
 
 func TestOutage_ReclaimsAndSchedulesGoOn(t *testing.T) {
@@ -113,12 +128,12 @@ func TestOutage_TrialEndsItIfANewMachineHelps(t *testing.T) {
 }
 
 func TestOutage_FleetRunsPodsSoonAfterADay(t *testing.T) {
-	for defect, mostReplaced := range map[sim.Defect]int{sim.NoAgentImage: 1, sim.NoRegistration: 5} {
+	for _, defect := range []sim.Defect{sim.NoAgentImage, sim.NoRegistration} {
 		t.Run(string(defect), func(t *testing.T) {
 			withFleet(t, 5, func(t *testing.T, w *sim.World, hosts fleet) {
 				hosts.breakAll(defect)
 				w.Pass(24 * time.Hour)
-				require.LessOrEqual(t, hosts.count(wasReplaced), mostReplaced)
+				require.Zero(t, hosts.count(func(h *sim.Host) bool { return h.Joins() > 1+24*4/len(hosts) }), "one turn every 15 minutes")
 				hosts.repairAll(defect)
 				w.Await("all hosts run pods", 30*time.Minute, hosts.takePods)
 			})
@@ -151,7 +166,7 @@ func TestOutage_IsNotOneBrokenHostNorHostsThatSleepOneByOne(t *testing.T) {
 	})
 }
 
-func TestPause_EndsWhenAnotherMachineWorks(t *testing.T) {
+func TestBackoff_EndsWhenAnotherMachineWorks(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d desk) {
 		d.add("").Break(sim.NoAgentImage)
 		d.w.Pass(24 * time.Hour)
@@ -164,7 +179,7 @@ func TestPause_EndsWhenAnotherMachineWorks(t *testing.T) {
 	})
 }
 
-func TestPause_EndsAfterARegistryOutage(t *testing.T) {
+func TestBackoff_EndsAfterARegistryOutage(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d desk) {
 		d.add("").Break(sim.NoAgentImage)
 		d.w.Pass(24 * time.Hour)
@@ -174,7 +189,7 @@ func TestPause_EndsAfterARegistryOutage(t *testing.T) {
 	})
 }
 
-func TestPause_CountsAttemptsNotCalendarTime(t *testing.T) {
+func TestBackoff_CountsAttemptsNotCalendarTime(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d desk) {
 		fails := func(times int) {
 			d.Break(sim.NoAgentImage)

@@ -40,18 +40,19 @@ func TestReplacement_RepairsABrokenMachine(t *testing.T) {
 
 func TestReplacement_BacksOffToOneJoinADay(t *testing.T) {
 	withDesk(t, func(t *testing.T, d desk) {
+		d.w.Lent("ws-2", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = nil }) // otherwise the limit is 90 minutes
 		d.w.Add(d.Name)
 		d.Break(sim.NoAgentImage)
 		d.await("the first join", func() bool { return d.Joins() == 1 })
-		pause := 15 * time.Minute
+		backoff := 15 * time.Minute
 		for n := 2; time.Since(sim.Monday()) < 7*24*time.Hour; n++ {
 			d.w.KillLeader()
 			next := d.w.Await("the next join", 25*time.Hour, func() bool { return d.Joins() == n }).Round(time.Minute)
-			require.GreaterOrEqual(t, next, pause)
+			require.GreaterOrEqual(t, next, backoff)
 			require.Len(t, d.Events()[v1alpha1.ReasonMachineReplaced], n-1)
-			pause = next
+			backoff = next
 		}
-		require.Equal(t, 24*time.Hour, pause)
+		require.Equal(t, 24*time.Hour, backoff)
 		require.Equal(t, 15, d.Joins())
 
 		d.w.Pass(time.Hour)

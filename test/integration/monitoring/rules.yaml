@@ -143,5 +143,5 @@ tests:
           - exp_labels: {namespace: a, severity: warning}
             exp_annotations:
               summary: 40 machines do not work for a cause that they share
-              description: They are not replaced. Condition SharedOutage of their ScheduledMachines has what to check.
+              description: They are replaced one at a time. Condition SharedOutage of their ScheduledMachines has what to check.
               runbook_url: docs/on-call.md#fivespotsharedoutage

@@ -20,12 +20,12 @@ func TestRequeueAfter(t *testing.T) {
 	}{
 		"at the next edge":                       {func(s *scope) { s.sm.Status.NextCleanup = &ahead }, time.Minute},
 		"at the latest after the check interval": {func(s *scope) { s.sm.Status.NextCleanup = &far }, 5 * time.Minute},
-		"when a step requests it":                {func(s *scope) { s.sm.Status.NextCleanup = &ahead; s.wake = s.after(time.Second) }, time.Second},
+		"when a step requests it":                {func(s *scope) { s.sm.Status.NextCleanup = &ahead; s.requeue = s.after(time.Second) }, time.Second},
 		"never":                                  {func(*scope) {}, 0},
 		"deleted, past the last known edge":      {func(s *scope) { s.sm.Status.NextCleanup = &past; deleting(s) }, 0},
-		"deleted, and a step waits":              {func(s *scope) { s.sm.Status.NextActivation = &past; deleting(s); s.wake = s.after(time.Second) }, time.Second},
+		"deleted, and a step waits":              {func(s *scope) { s.sm.Status.NextActivation = &past; deleting(s); s.requeue = s.after(time.Second) }, time.Second},
 		"a fault":                                {func(s *scope) { s.fault = &Fault{Reason: v1alpha1.ReasonInvalidSchedule} }, faultRetryInterval},
-		"a fault, and a step that waits for it":  {func(s *scope) { s.fault = &Fault{}; s.wake = s.after(time.Second) }, time.Second},
+		"a fault, and a step that waits for it":  {func(s *scope) { s.fault = &Fault{}; s.requeue = s.after(time.Second) }, time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, 0)

@@ -1,0 +1,157 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/agentconfig"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/repair"
+)
+
+// renewalDelay is how long a renewal of the agent may take after an outage.
+const renewalDelay = 40 * time.Second
+
+// collect returns the facts of the machines, in their order, from the informer caches.
+func (r *Reconciler) collect(ctx context.Context, child *childcluster.Connection, machines []*v1alpha1.ScheduledMachine, connected time.Time) ([]repair.Machine, error) {
+	all, err := child.Nodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	nodes := make(map[string]*childcluster.Node, len(all))
+	for _, node := range all {
+		nodes[node.Name] = node
+	}
+	facts := make([]repair.Machine, len(machines))
+	for i, sm := range machines {
+		o := observed{sm: sm, node: nodes[nodeName(sm)]}
+		if agentconfig.Unarmed(sm, o.node) {
+			machine, err := capi.GetMachine(ctx, r.Client, r.Version, client.ObjectKeyFromObject(sm))
+			if err != nil {
+				return nil, err
+			}
+			o.lacksAgent = machine != nil && !agentconfig.PredatesCheck(sm, machine, o.node)
+		}
+		facts[i] = o.facts(connected)
+	}
+	return facts, nil
+}
+
+// observed is a ScheduledMachine and its Node, which is nil if it does not exist.
+type observed struct {
+	sm   *v1alpha1.ScheduledMachine
+	node *childcluster.Node
+	// lacksAgent reports whether the Node needs an armed agent, and has none.
+	lacksAgent bool
+}
+
+func (o observed) facts(connected time.Time) repair.Machine {
+	m := repair.Machine{Name: o.sm.Name}
+	m.State, m.Since = o.state()
+	if at := o.sm.Status.LastScheduledTime; at != nil {
+		m.TriedAt = at.Time
+	}
+	if c := condition(o.sm, v1alpha1.ConditionReplacement); c != nil {
+		// An earlier controller or CustomResourceDefinition stores only the condition.
+		last := cmp.Or(o.sm.Status.Replacement, &v1alpha1.ReplacementStatus{Attempts: 1, FailedAt: c.LastTransitionTime})
+		m.Attempts, m.FirstFailedAt, m.FailedAt, m.Alone = last.Attempts, c.LastTransitionTime.Time, last.FailedAt.Time, last.Alone
+	}
+	if c := condition(o.sm, v1alpha1.ConditionSharedOutage); c != nil {
+		if m.InOutage = c.Status == metav1.ConditionTrue; !m.InOutage {
+			m.RecoveringSince = c.LastTransitionTime.Time
+		}
+	}
+	if m.State == repair.Works {
+		return m
+	}
+	m.NotBefore = connected.Add(o.renewalInterval() + renewalDelay)
+	if o.node != nil {
+		m.RunsPods, m.Released = o.runsPods(), o.node.OutOfService || o.node.Unschedulable
+	}
+	if o.lacksAgent && o.node.Ready {
+		m.UnprotectedSince = agentconfig.UnarmedSince(o.sm, o.node)
+	}
+	return m
+}
+
+// state returns the state and its start. The first case that applies wins.
+func (o observed) state() (repair.State, time.Time) {
+	phase, awaiting := o.sm.Status.Phase, condition(o.sm, v1alpha1.ConditionAwaitingNode)
+	replacement, hostAway := reason(o.sm, v1alpha1.ConditionReplacement), condition(o.sm, v1alpha1.ConditionHostAway) != nil
+	switch {
+	case replacement == v1alpha1.ReasonRemoving && !hostAway:
+		return repair.Joining, time.Time{}
+	case phase != v1alpha1.PhasePending && phase != v1alpha1.PhaseActive:
+	case o.node != nil && o.node.Ready && !agentconfig.Unarmed(o.sm, o.node):
+		return repair.Works, later(since(o.sm, v1alpha1.ConditionMachineReady), since(o.sm, v1alpha1.ConditionAgentReady))
+	case awaiting != nil && awaiting.Reason != v1alpha1.ReasonAgentNotArmed:
+		return repair.NoReadyNode, awaiting.LastTransitionTime.Time
+	case awaiting != nil && o.lacksAgent:
+		return repair.NoAgent, awaiting.LastTransitionTime.Time
+	case o.node != nil && o.node.Silent:
+		return repair.SilentHost, o.node.Since
+	case replacement == v1alpha1.ReasonBackingOff:
+		return repair.BacksOff, time.Time{}
+	case hostAway, reason(o.sm, v1alpha1.ConditionMachineReady) == v1alpha1.ReasonHostRefuses, condition(o.sm, v1alpha1.ConditionAddressInUse) != nil:
+	default:
+		return repair.Joining, time.Time{}
+	}
+	return repair.Absent, time.Time{}
+}
+
+// renewalInterval returns how often the agent reports. One that was armed while no controller was
+// connected loses its taint only with its next report.
+func (o observed) renewalInterval() time.Duration {
+	var state reclaim.AgentState
+	if o.node != nil {
+		state, _ = reclaim.ParseAgentState(o.node.AgentState) // an invalid state is empty
+	}
+	return state.Interval()
+}
+
+// runsPods reports whether the Node has taken pods, and they were not released.
+func (o observed) runsPods() bool {
+	neverArmed := o.node.NotArmed && o.node.NotArmedSince.Sub(o.node.Created) < time.Minute
+	neverReady := !o.node.Ready && o.node.Since.Sub(o.node.Created) < time.Minute
+	return !neverArmed && !neverReady && !o.node.OutOfService
+}
+
+func nodeName(sm *v1alpha1.ScheduledMachine) string {
+	if ref := sm.Status.NodeRef; ref != nil {
+		return ref.Name
+	}
+	return ""
+}
+
+func condition(sm *v1alpha1.ScheduledMachine, kind string) *metav1.Condition {
+	return meta.FindStatusCondition(sm.Status.Conditions, kind)
+}
+
+func reason(sm *v1alpha1.ScheduledMachine, kind string) string {
+	if c := condition(sm, kind); c != nil {
+		return c.Reason
+	}
+	return ""
+}
+
+func since(sm *v1alpha1.ScheduledMachine, kind string) time.Time {
+	if c := condition(sm, kind); c != nil {
+		return c.LastTransitionTime.Time
+	}
+	return time.Time{}
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

@@ -1,0 +1,114 @@
+package scheduledmachine
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/repair"
+)
+
+// All steps that remove a Machine. Those named delete… do it at once. Those named replace… store the
+// decision, which leads to the state leaving.
+
+// tokenLimit is how long the join token in the bootstrap data is used. It expires after 24 hours.
+const tokenLimit = 23 * time.Hour
+
+// deleteMachine deletes the Machine, unless the ScheduledMachine has changed since it was read.
+func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) (wait, error) {
+	same, err := r.isUnchanged(ctx, s)
+	if err != nil || !same {
+		return wait{}, err
+	}
+	if err := capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID()); err != nil {
+		return wait{}, err
+	}
+	ctrl.LoggerFrom(ctx).Info("Machine deleted")
+	r.reportDrain(s, s.drainResult())
+	return wait{reason: v1alpha1.ReasonMachineDeleting, message: capi.AwaitingMachine}, nil
+}
+
+// deleteAbandonedMachine deletes the Machine of a host that does not answer and is given up.
+func (r *Reconciler) deleteAbandonedMachine(ctx context.Context, s *scope) (wait, error) {
+	if !s.host.GivenUp || s.identity.Mismatch != "" || !capi.BootstrapDataReady(s.machine) {
+		return wait{}, nil
+	}
+	return r.deleteMachine(ctx, s)
+}
+
+// deleteOutdatedMachine deletes a Machine that has not joined and would join wrongly or never, so that
+// it is created again.
+func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait, error) {
+	var cause string
+	switch failed := s.joinFailure() != ""; {
+	case joinSpecChanged(s) && s.replaceable(ctx) && !mayHaveNode(ctx, s):
+		cause = "The spec has changed"
+	case failed && k0smotron.JoinCheckOutdated(s.sm, s.machine):
+		cause = "spec.killIfCommands has changed"
+	case failed && s.machineAge() > tokenLimit:
+		cause = "The join token expires"
+	default:
+		return wait{}, nil
+	}
+	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
+		return wait{until: away.until}, err
+	}
+	ctrl.LoggerFrom(ctx).Info("Creating the Machine again before its host has joined", "cause", cause)
+	return wait{message: cause + ", so the Machine is created again"}, capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID())
+}
+
+// joinSpecChanged reports whether a new Machine would join in another way.
+func joinSpecChanged(s *scope) bool {
+	made, known := s.machine.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	return known && made != k0smotron.JoinSpec(s.sm) && k0smotron.GetsJoinCheck(s.sm) && mayJoin(s.condition(v1alpha1.ConditionTemplatesValid).reason)
+}
+
+// mayHaveNode reports whether a Node of a Machine without a nodeRef may exist, as after a restore.
+// With useSystemHostname its name is unknown, so that is assumed of every host that is set up.
+func mayHaveNode(ctx context.Context, s *scope) bool {
+	if k0smotron.KeepsHostname(s.sm, s.machine) {
+		provisioned, _ := capi.InfrastructureReady(s.machine)
+		id, _, _ := unstructured.NestedString(s.machine.Object, "spec", "providerID")
+		return provisioned || id != ""
+	}
+	node, err := s.child.Node(ctx, s.machine.GetName())
+	return node != nil || err != nil
+}
+
+// replaceBrokenMachine begins the replacement that package repair has decided on, if the Machine is
+// still broken.
+func (r *Reconciler) replaceBrokenMachine(ctx context.Context, s *scope) (wait, error) {
+	if s.decision.Action != repair.Replace || s.lacks == "" {
+		return wait{}, nil
+	}
+	remedy := "Read `journalctl -u k0sworker` on the host, and the provider's log. Last state: " + s.machineReady().message
+	if s.lacks == v1alpha1.ReasonAgentNotArmed {
+		remedy = s.condition(v1alpha1.ConditionAgentReady).message
+	}
+	missing, timeout := describeLack(s.lacks)
+	return r.beginReplacement(ctx, s, s.lacks, fmt.Sprintf("The machine had no %s for %.0f minutes", missing, timeout.Minutes()), remedy)
+}
+
+// replaceMovedMachine replaces the Machine of a host that has moved, if another machine waits for its
+// former address.
+func (r *Reconciler) replaceMovedMachine(ctx context.Context, s *scope) (wait, error) {
+	former := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
+	if former == "" || former == addressOf(s.sm) || s.child == nil {
+		return wait{}, nil
+	}
+	others, err := childcluster.MachinesOf(ctx, r.Client, childcluster.Key(s.sm))
+	for _, other := range others {
+		if meta.IsStatusConditionTrue(other.Status.Conditions, v1alpha1.ConditionAddressInUse) && addressOf(other) == former {
+			return r.beginReplacement(ctx, s, v1alpha1.ReasonAddressInUse, "The machine has joined at an address that is now that of "+other.Name, "No action is needed")
+		}
+	}
+	return wait{until: s.after(healthCheckInterval)}, err
+}
