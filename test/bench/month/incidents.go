@@ -20,6 +20,9 @@ type incident struct {
 	name string
 	// early has it strike before the first join, and not while the hosts are lent.
 	early bool
+	// size is the number of hosts, and besideLimit replaces the constant, unless they are zero.
+	size        int
+	besideLimit time.Duration
 	// strike breaks the world, each a host, and atStart a host whose owner has just started the
 	// program. repair ends a cause that the product cannot end.
 	strike                func(*testing.T, *sim.World, []*sim.Host)
@@ -66,7 +69,7 @@ func incidents() []incident {
 		{name: "the child cluster gets a new CA", each: do((*sim.Host).RevokeCredential)},
 		{name: "the management cluster is restored to before the join", early: true, strike: restoreManagement},
 		{name: "the backup lacks the ScheduledMachine", early: true, strike: restoreWithout, repair: create},
-	}, slices.Concat(outages(), sharedCauses())...)
+	}, slices.Concat(outages(), sharedCauses(), fleetCauses())...)
 }
 
 // outages are the incidents in which a request cannot be handled.

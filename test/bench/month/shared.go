@@ -18,10 +18,7 @@ import (
 // sharedCauses are the incidents that a new Machine does not repair.
 func sharedCauses() []incident {
 	return []incident{
-		incident{name: "the registry is down for 24 hours", early: true, strike: func(t *testing.T, w *sim.World, hosts []*sim.Host) {
-			apply(t, w, do(func(h *sim.Host) { h.Break(sim.NoAgentImage) }), hosts...)
-			w.Pass(24*time.Hour - repairDelay)
-		}}.with(sim.NoAgentImage),
+		incident{name: "the registry is down for 24 hours", early: true, strike: loseRegistry}.with(sim.NoAgentImage),
 		{name: "two joins fail, and the hosts are off for a day between them", early: true, strike: failTwice},
 		{name: "the hosts lose the child's API server for 20 minutes, and answer over SSH", each: breakFor(sim.NoAPI, 20*time.Minute)},
 		{name: "the office is offline for 12 minutes", each: breakFor(sim.NoNetwork, 12*time.Minute)},
@@ -31,6 +28,11 @@ func sharedCauses() []incident {
 		{name: "DHCP gives each host the address of another, and the specs are corrected", strike: rotateAddresses},
 		deletedSchedule(),
 	}
+}
+
+func loseRegistry(t *testing.T, w *sim.World, hosts []*sim.Host) {
+	apply(t, w, do(func(h *sim.Host) { h.Break(sim.NoAgentImage) }), hosts...)
+	w.Pass(24*time.Hour - repairDelay)
 }
 
 func breakFor(defect sim.Defect, d time.Duration) step {

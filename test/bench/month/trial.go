@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -16,7 +17,7 @@ const (
 	besideLimit = time.Minute
 	// repairDelay is when the owners close the program, and an administrator ends the cause.
 	repairDelay = 2 * time.Hour
-	// returnLimit is more than the pause between two joins can have grown to.
+	// returnLimit is more than the backoff between two joins can have grown to.
 	returnLimit = 2 * repairDelay
 )
 
@@ -34,9 +35,9 @@ func (i incident) try(t *testing.T) (worst outcome) {
 	delays := []time.Duration{time.Second, time.Minute, 6 * time.Minute, 40 * time.Minute}
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
 		w.Allow(sim.RuleOwnerFirst) // the limit is longer here
-		hosts := addHosts(w, len(delays)+1)
+		hosts := addHosts(w, cmp.Or(i.size, len(delays)+1))
 		i.begin(t, w, hosts)
-		for n, delay := range delays {
+		for n, delay := range delays[:len(hosts)-1] {
 			w.At(time.Now().Add(delay), func() {
 				hosts[n].Start(sim.Program)
 				apply(t, w, i.atStart, hosts[n])
@@ -51,7 +52,7 @@ func (i incident) try(t *testing.T) (worst outcome) {
 		worst.back = awaitLent(w, hosts, returnLimit)
 		for _, h := range hosts {
 			worst.beside, worst.joins = max(worst.beside, h.Beside()), max(worst.joins, h.Joins())
-			require.LessOrEqual(t, h.Beside(), besideLimit, "containers ran beside the program:\n%s", w.Story(h.Name))
+			require.LessOrEqual(t, h.Beside(), cmp.Or(i.besideLimit, besideLimit), "containers ran beside the program:\n%s", w.Story(h.Name))
 		}
 	})
 	return worst
