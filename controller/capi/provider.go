@@ -52,8 +52,11 @@ func provided(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, p
 
 // Outdated reports whether an object was created from another template than wanted. It compares
 // hashes of the templates, because the API server and providers add fields to the objects. An
-// object without a hash is not outdated.
+// object without a hash is not outdated. The hash does not cover the taints of the registration.
 func Outdated(there, wanted *unstructured.Unstructured) bool {
+	if there.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation] != wanted.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation] {
+		return true
+	}
 	was, known := there.GetAnnotations()[v1alpha1.TemplateHashAnnotation]
 	is, hashed := wanted.GetAnnotations()[v1alpha1.TemplateHashAnnotation]
 	return known && hashed && was != is

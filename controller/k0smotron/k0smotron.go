@@ -11,10 +11,10 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
-// ExtendBootstrap adds the agent's taint to a bootstrap object, and the check of the host if
+// ExtendBootstrap adds the Node's taints to a bootstrap object, and the check of the host if
 // GetsJoinCheck is true.
 func ExtendBootstrap(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
-	addAgentTaint(sm, bootstrap)
+	addTaints(sm, bootstrap)
 	if GetsJoinCheck(sm) {
 		addJoinCommand(sm, bootstrap)
 	}

@@ -1,30 +1,66 @@
 package k0smotron
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
-// addAgentTaint makes the Node of a K0sWorkerConfig register with reclaim.TaintAgentNotArmed, so
-// that it takes no pods even while the controller is down. k0s adds up several --taints, but they
-// replace the registerWithTaints of a worker profile. With --profile, and with other providers,
-// package agentconfig adds the taint when the Node appears.
-func addAgentTaint(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
+// addTaints makes the Node of a K0sWorkerConfig register with reclaim.TaintAgentNotArmed, so that it
+// takes no pods even while the controller is down, and with spec.nodeTaints. k0s adds up several
+// --taints, but they replace the registerWithTaints of a worker profile. With --profile, and with
+// other providers, the controller adds the taints to the Node later.
+func addTaints(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
 	if check, _ := sm.AgentCheck(); check == v1alpha1.AgentCheckOff || !isKind(sm.Spec.BootstrapSpec, workerConfigKind) {
 		return
 	}
 	spec := bootstrap.Object["spec"].(map[string]any)
 	args, ok := listOf(spec, "args")
-	excludes := func(arg any) bool {
-		text, _ := arg.(string)
-		return strings.Contains(text, "--profile") || strings.Contains(text, reclaim.TaintAgentNotArmed)
+	text := fmt.Sprint(args)
+	if !ok || strings.Contains(text, "--profile") || strings.Contains(text, reclaim.TaintAgentNotArmed) {
+		return
 	}
-	if ok && !slices.ContainsFunc(args, excludes) {
-		spec["args"] = slices.Concat([]any{"--taints=" + reclaim.TaintAgentNotArmed + ":NoSchedule"}, args)
+	flag := "--taints=" + reclaim.TaintAgentNotArmed + ":NoSchedule"
+	if taints := nodeTaintsToRegister(sm, text); taints != "" {
+		flag += "," + taints
+		bootstrap.SetAnnotations(labels.Merge(bootstrap.GetAnnotations(), labels.Set{v1alpha1.RegisteredTaintsAnnotation: taints}))
 	}
+	spec["args"] = slices.Concat([]any{flag}, args)
+}
+
+// nodeTaintsToRegister returns spec.nodeTaints in the format of --taints. It leaves out those that
+// args has already, because the API server rejects a Node with the same key and effect twice.
+func nodeTaintsToRegister(sm *v1alpha1.ScheduledMachine, args string) string {
+	var texts []string
+	for _, taint := range sm.Spec.NodeTaints {
+		if !hasTaint(args, taint) {
+			texts = append(texts, (&corev1.Taint{Key: taint.Key, Value: taint.Value, Effect: taint.Effect}).ToString())
+		}
+	}
+	return strings.Join(texts, ",")
+}
+
+// hasTaint reports whether args has a taint with the same key and effect.
+func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
+	pattern := `[^\w./-]` + regexp.QuoteMeta(taint.Key) + `(=[\w.-]*)?:` + regexp.QuoteMeta(string(taint.Effect))
+	return regexp.MustCompile(pattern).MatchString(args)
+}
+
+// RegisteredTaints returns those of spec.nodeTaints with which the Node of a Machine registers.
+func RegisteredTaints(machine *unstructured.Unstructured) (taints []v1alpha1.NodeTaint) {
+	for text := range strings.SplitSeq(machine.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation], ",") {
+		if pair, effect, found := strings.Cut(text, ":"); found {
+			key, value, _ := strings.Cut(pair, "=")
+			taints = append(taints, v1alpha1.NodeTaint{Key: key, Value: value, Effect: corev1.TaintEffect(effect)})
+		}
+	}
+	return taints
 }

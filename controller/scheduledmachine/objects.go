@@ -36,9 +36,11 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidSpec, Message: err.Error()}
 	}
 	machine := capi.Machine(s.sm, r.Version)
-	machine.SetAnnotations(labels.Merge(machine.GetAnnotations(), labels.Set{
-		v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm),
-	}))
+	record := labels.Set{v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm)}
+	if taints, found := bootstrap.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation]; found {
+		record[v1alpha1.RegisteredTaintsAnnotation] = taints
+	}
+	machine.SetAnnotations(labels.Merge(machine.GetAnnotations(), record))
 	for _, object := range []*unstructured.Unstructured{bootstrap, infrastructure, machine} {
 		if obstacle, err := r.ensure(ctx, s, object); err != nil {
 			return wait{}, err

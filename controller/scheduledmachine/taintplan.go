@@ -50,7 +50,8 @@ func describeConflicts(conflicts []taintConflict) string {
 //
 // A taint is identified by its key and effect, as in Kubernetes. A Node does not record who applied
 // a taint, so the controller owns only the taints in status.appliedNodeTaints. It adds a taint
-// there before it applies it, and only if the Node has none with the same key and effect:
+// there before it applies it, and only if the Node has none with the same key and effect.
+// Taints that the controller has passed to the kubelet are added when the Node appears.
 //
 //	in the spec     on the Node      not in the status           in the status
 //	yes             no               recorded, then applied      applied again: it was removed by hand

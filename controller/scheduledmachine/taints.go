@@ -10,6 +10,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // planTaints compares the Node's taints with the spec, for applyTaints and the conditions.
@@ -17,6 +18,9 @@ func planTaints(ctx context.Context, s *scope) (wait, error) {
 	status := &s.sm.Status
 	if s.machine == nil || s.nodeGone || s.nodeReplaced() {
 		status.AppliedNodeTaints = nil // they were deleted with the Node
+	}
+	if s.node != nil && s.nodeIsNew() {
+		s.claimRegisteredTaints()
 	}
 	if s.node == nil || len(s.sm.Spec.NodeTaints)+len(status.AppliedNodeTaints) == 0 {
 		return wait{}, nil
@@ -43,6 +47,20 @@ func (r *Reconciler) applyTaints(ctx context.Context, s *scope) (wait, error) {
 	}
 	return wait{}, nil
 }
+
+// claimRegisteredTaints records the taints that the Node has registered with. Otherwise they would
+// count as those of an administrator, and stay when they are removed from the spec.
+func (s *scope) claimRegisteredTaints() {
+	status := &s.sm.Status
+	for _, taint := range k0smotron.RegisteredTaints(s.machine) {
+		if find(status.AppliedNodeTaints, slotOf(taint)) < 0 {
+			status.AppliedNodeTaints = append(slices.Clone(status.AppliedNodeTaints), taint)
+		}
+	}
+}
+
+// nodeIsNew reports whether the stored status does not name the Node yet.
+func (s *scope) nodeIsNew() bool { return s.before.Status.NodeRef == nil || s.nodeReplaced() }
 
 // nodeReplaced reports whether another Node with the same name has registered.
 func (s *scope) nodeReplaced() bool {

@@ -425,7 +425,8 @@ spec:
                     24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               nodeTaints:
-                description: nodeTaints are applied to the Node when it is Ready.
+                description: nodeTaints are applied to the Node at its registration,
+                  or else when it is Ready.
                 items:
                   description: NodeTaint is a taint that the controller keeps on the
                     Node.
@@ -1762,7 +1763,8 @@ spec:
                     24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               nodeTaints:
-                description: nodeTaints are applied to the Node when it is Ready.
+                description: nodeTaints are applied to the Node at its registration,
+                  or else when it is Ready.
                 items:
                   description: NodeTaint is a taint that the controller keeps on the
                     Node.

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -61,6 +62,41 @@ func TestTaints_FollowSpec(t *testing.T) {
 		d.specTaints()
 		d.awaitTaints("admin")
 		d.awaitCondition("NodeTainted=True/"+v1alpha1.ReasonNoTaints, "")
+	})
+}
+
+func TestTaints_AreThereFromRegistration(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d desk) {
+		d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule("lent=1", "desk") })
+		d.await("the Machine exists", func() bool { return d.Machine() != nil })
+		d.w.StopController()
+		d.await("the Node exists", func() bool { return d.Node() != nil })
+		d.awaitTaints(reclaim.TaintAgentNotArmed, "lent=1", "desk")
+
+		d.specTaints("lent=2")
+		d.w.StartController(sim.Flags{})
+		d.AwaitLent(2 * time.Minute)
+		d.awaitTaints("lent=2")
+		d.taintNode("lent=2", "desk") // now that of an administrator
+		d.awaitTaints("lent=2", "desk")
+	})
+}
+
+// The API server rejects a Node that has a key and effect twice.
+func TestTaints_OfArgsAreNotRegisteredTwice(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d desk) {
+		d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) {
+			sm.Spec.NodeTaints = noSchedule("lent=1", "desk")
+			sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"args":["--taints=lent=1:NoSchedule,big-desk:NoSchedule"]}`)
+		})
+		d.await("the Machine exists", func() bool { return d.Machine() != nil })
+		d.w.StopController()
+		d.await("the Node exists", func() bool { return d.Node() != nil })
+		d.awaitTaints(reclaim.TaintAgentNotArmed, "lent=1", "big-desk", "desk")
+
+		d.specTaints()
+		d.w.StartController(sim.Flags{})
+		d.awaitTaints("lent=1", "big-desk")
 	})
 }
 
