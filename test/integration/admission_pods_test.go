@@ -14,7 +14,7 @@ func TestPodSecurity_WarnsUntilItIsEnforced(t *testing.T) {
 	const (
 		policy     = "could be root on a workstation"
 		hostPath   = `--overrides={"spec":{"volumes":[{"name":"root","hostPath":{"path":"/"}}]}}`
-		namespaces = "plain baseline restricted privileged excepted"
+		namespaces = "plain baseline restricted privileged excepted k0s-system"
 	)
 	t.Parallel()
 	cp := controlplane.ForTest(t, controlplane.Options{}) // the policy would refuse the pods of other tests
@@ -52,7 +52,7 @@ func TestPodSecurity_WarnsUntilItIsEnforced(t *testing.T) {
 		require.Regexp(t, "Forbidden.*violates PodSecurity", run(namespace, hostPath))
 	}
 	require.Empty(t, run("baseline", ""))
-	for _, namespace := range []string{"kube-system", "5spot-system", "excepted"} {
+	for _, namespace := range []string{"kube-system", "k0s-system", "5spot-system", "excepted"} {
 		require.Empty(t, run(namespace, hostPath), namespace)
 	}
 	require.Regexp(t, "Forbidden.*"+policy, try(`patch pod earlier -n plain --subresource=ephemeralcontainers -p {"spec":{"ephemeralContainers":[{"name":"debug","image":"app"}]}}`))

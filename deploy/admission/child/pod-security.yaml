@@ -12,8 +12,9 @@ spec:
   matchConstraints:
     namespaceSelector:
       matchExpressions:
-        # The network plugin and the agent's installer need the host.
-        - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, 5spot-system]}
+        # The network plugin and the agent's installer need the host. k0s creates k0s-system for its
+        # own pods, without labels.
+        - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, k0s-system, 5spot-system]}
         - {key: pod-security.kubernetes.io/enforce, operator: NotIn, values: [baseline, restricted]}
         - {key: 5spot.finos.org/host-access, operator: NotIn, values: [allowed]}
     resourceRules:
