@@ -12,7 +12,8 @@ module() { (cd "$1" && go mod download "$2" && go list -m -f '{{.Dir}}' "$2"); }
 conform() {
   # The schemas of the Prometheus operator and of k0smotron are not available here.
   # hack/monitoring.sh checks the rules.
-  tool kubeconform -strict -summary -skip ServiceMonitor,PrometheusRule,K0smotronControlPlane,RemoteCluster -schema-location "$schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json" "$@"
+  tool kubeconform -strict -summary -skip ServiceMonitor,PrometheusRule,K0smotronControlPlane,RemoteCluster,K0sWorkerConfig,RemoteMachine \
+    -schema-location "$schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json" "$@"
 }
 
 kubernetes=$(module tools/controlplane k8s.io/kubernetes)

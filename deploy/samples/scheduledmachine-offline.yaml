@@ -19,7 +19,7 @@ spec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta1
     kind: K0sWorkerConfig
     spec:
-      version: v1.37.2+k0s.0
+      version: v1.36.3+k0s.2
       # The host has /usr/local/bin/k0s. Or, instead: downloadURL: https://files.example.org/k0s
       preInstalledK0s: true
       files:

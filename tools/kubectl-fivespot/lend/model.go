@@ -153,7 +153,7 @@ func (m Model) Discover(ctx context.Context, c client.Client, namespace string) 
 			k0s = controlPlaneVersion(ctx, c, Model{&cluster})
 		}
 		if k0s == "" {
-			return fmt.Errorf("the version of Cluster %s is unknown; give --k0s-version, for example v1.37.2+k0s.0", cluster.GetName())
+			return fmt.Errorf("the version of Cluster %s is unknown; give --k0s-version, for example v1.36.3+k0s.2", cluster.GetName())
 		}
 		return m.Set(map[string]any{"clusterName": cluster.GetName(), "bootstrapSpec.spec.version": K0sVersion(k0s)})
 	}
@@ -177,7 +177,7 @@ func controlPlaneVersion(ctx context.Context, c client.Client, cluster Model) st
 	return Model{plane}.Field("version")
 }
 
-// K0sVersion returns the name of a release of k0s, such as v1.37.2+k0s.0, for its image tag or its
+// K0sVersion returns the name of a release of k0s, such as v1.36.3+k0s.2, for its image tag or its
 // version of Kubernetes.
 func K0sVersion(text string) string {
 	if text == "" {

@@ -1,0 +1,25 @@
+# A worker that is never lent, for DNS, webhooks and aggregated APIs. It is a plain Machine of
+# Cluster API, which 5-Spot does not touch. Set the address and the login of your server.
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: Machine
+metadata: {name: worker-1, namespace: team-a}
+spec:
+  clusterName: team-a-child
+  bootstrap:
+    configRef: {apiGroup: bootstrap.cluster.x-k8s.io, kind: K0sWorkerConfig, name: worker-1}
+  infrastructureRef: {apiGroup: infrastructure.cluster.x-k8s.io, kind: RemoteMachine, name: worker-1}
+---
+apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+kind: K0sWorkerConfig
+metadata: {name: worker-1, namespace: team-a}
+spec:
+  version: v1.36.3+k0s.2
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+kind: RemoteMachine
+metadata: {name: worker-1, namespace: team-a}
+spec:
+  address: worker-1.example.org
+  port: 22
+  user: root
+  sshKeyRef: {name: worker-1-ssh}
