@@ -17,6 +17,6 @@ func TestBootstrap_HostIsolationLimitsDiskAndKeepsHash(t *testing.T) {
 	sm.Spec.HostIsolation = v1alpha1.HostIsolationFiles
 	after, err := Bootstrap(sm)
 	require.NoError(t, err)
-	require.Equal(t, []any{`--kubelet-extra-args="` + hostscripts.CgroupFlags + " " + hostscripts.DiskFlags + ` --v=2"`}, after.Object["spec"].(map[string]any)["args"])
+	require.Equal(t, []any{`--kubelet-extra-args="` + hostscripts.CgroupFlags + " " + hostscripts.EvictionFlags + ` --v=2"`}, after.Object["spec"].(map[string]any)["args"])
 	require.False(t, Outdated(before, after))
 }

@@ -7,7 +7,7 @@ NODE_PATHS='/var/log/pods /var/log/containers /var/lib/kubelet/device-plugins /u
   /var/lib/kube-router /var/lib/calico /var/log/calico /run/calico /run/nodeagent /run/cluster-api
   /etc/k0s/containerd.toml /run/xtables.lock /run/nri/nri.sock'
 # Other programs use these directories, too. They are removed if they are empty, in this order.
-SHARED_DIRECTORIES='/var/lib/kubelet /etc/k0s/containerd.d /etc/k0s /etc/cni/net.d /etc/cni /opt/cni /var/lib/cni
+SHARED_DIRECTORIES='/var/lib/kubelet /etc/k0s/containerd.d /etc/k0s /etc/cni/net.d /etc/cni /opt/cni/bin /opt/cni /var/lib/cni
   /opt/containerd/bin /opt/containerd/lib /opt/containerd /run/containerd/runc/k8s.io /run/containerd/runc /run/containerd
   /run/netns /run/nri /run/media /media
   /usr/libexec /etc/5spot /var/lib/5spot-reclaim-agent /etc/systemd/system/k0sworker.service.d'

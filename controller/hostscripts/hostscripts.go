@@ -52,8 +52,9 @@ const (
 	CgroupFlags = "$(cat " + directory + "/cgroup-flags)"
 	// ReservedMemory is Join.MemoryReserve as a quantity.
 	ReservedMemory = "$(cat " + directory + "/reserved-memory)"
-	// DiskFlags make the kubelet evict pods before they use more than half of the free disk space.
-	DiskFlags = "$(cat " + directory + "/disk-flags)"
+	// EvictionFlags make the kubelet evict pods when the host is short of memory, and, if files are
+	// hidden, before they use more than half of the free disk space.
+	EvictionFlags = "$(cat " + directory + "/eviction-flags)"
 )
 
 //go:embed *.sh
@@ -89,8 +90,10 @@ type Join struct {
 	// Directories are those that k0s reset deletes, the data directory first. The host refuses to join
 	// if they have foreign files.
 	Directories []string
-	// KubeletPort is a number. The host refuses to join if that port is in use.
+	// KubeletPort is a number. The host refuses to join if that port is in use, unless PortInProfile.
 	KubeletPort string
+	// PortInProfile means that a worker profile may replace KubeletPort.
+	PortInProfile bool
 }
 
 // File is a file to write on the host before any command runs.
@@ -134,6 +137,9 @@ func data(join Join, config reclaim.Config) string {
 	write("download", join.Download)
 	write("k0s-directory", join.Directories...)
 	write("port", join.KubeletPort)
+	if !join.PortInProfile {
+		write("free-port", join.KubeletPort)
+	}
 	if join.ExternalRuntime {
 		write("runtime", "external")
 	}

@@ -19,26 +19,56 @@ namespace_obstacle() {
   fi
 }
 
-# hidden_directories prints the directories with homes, sessions and removable disks. It leaves out
-# the homes of services, and directories that k0s needs.
-hidden_directories() {
+# accounts prints the local accounts, and those of a directory service that have logged in here. Such
+# a service usually answers only for a given name.
+accounts() {
+  cat "$root/etc/passwd"
+  users=$({
+    system loginctl list-users --no-legend
+    system last -w
+    ls "$root/var/lib/AccountsService/users"
+  } | awk '{ print $1 }' | sort -u)
+  # shellcheck disable=SC2086 # one argument for each user
+  system getent passwd root $users
+} 2>/dev/null </dev/null
+
+# homes prints the home directories of persons, and the targets of links in /home.
+homes() {
   {
-    printf '%s\n' /home /root /run/user /media /run/media /mnt
-    awk -F: '$3 >= 1000 && $3 < 60000 { print $6 }' "$root/etc/passwd" | grep -xE '/[A-Za-z0-9_.@/-]+' |
-      grep -vE '^/(home|bin|dev|etc|run|tmp|usr|var/(lib|log|run))(/|$)|^/(opt|var)/?$'
-  } | while IFS= read -r path; do
+    accounts | awk -F: '$3 >= 1000 && ($3 < 60000 || $7 !~ /(nologin|false)$/) { print $6 }'
+    find "$root/home/" -maxdepth 1 -type l 2>/dev/null | sed 's|.*/|/home/|'
+  } | real_directories | sort -u
+}
+
+# real_directories prints those paths of its input that are directories, without symbolic links.
+real_directories() {
+  grep '^/.' | while IFS= read -r path; do
     if [ -d "$root$path" ] || [ "$path" = /media ] || [ "$path" = /run/media ]; then
       path=$(resolved "$root$path")
       printf '%s\n' "${path#"$root"}"
     fi
-  done | sort -u
+  done
+}
+
+# hidden_directories prints the outermost directories with homes, sessions and removable disks. It
+# leaves out those that k0s needs, and names that a unit cannot contain.
+hidden_directories() {
+  {
+    printf '%s\n' /home /root /run/user /media /run/media /mnt | real_directories
+    printf '%s\n' "$homes" | grep -vE '^/(bin|dev|etc|proc|run|sys|tmp|usr|var/(lib|log|run|tmp))(/|$)|^/(opt|var)?$'
+  } | grep -xE "/[^[:cntrl:]\"'\\:%]+" | sort -u |
+    awk '{ for (outer in printed) if (index($0, outer "/") == 1) next; printed[$0]; print }'
 }
 
 # is_hidden PATH reports whether the cluster does not see a path of the host.
 is_hidden() {
-  for directory in $hidden /tmp /var/tmp; do
+  while IFS= read -r directory; do
     case $1/ in "$directory"/*) return 0 ;; esac
-  done
+  done <<LIST
+$hidden
+/tmp
+/var/tmp
+LIST
   return 1
 }
 
@@ -51,16 +81,22 @@ check_isolation() {
   if [ -n "$obstacle" ]; then
     refuse "$UNCHECKED" "spec.hostIsolation $isolation needs a mount namespace, but $obstacle; change that, or set Mounts"
   fi
+  homes=$(homes)
   hidden=$(hidden_directories)
   for needed in "$(values token)" "$(values program)"; do
     if is_hidden "$needed"; then
       refuse "$UNCHECKED" "spec.hostIsolation $isolation hides $needed from k0s; choose another directory in spec.bootstrapSpec"
     fi
   done
+  printf '%s\n' "$homes" | grep . | while IFS= read -r home; do
+    if ! is_hidden "$home"; then
+      say "spec.hostIsolation $isolation cannot hide the home directory $home; move it to /home"
+    fi
+  done
 }
 
-# install_namespace gives k0s a mount namespace. It still receives the mounts of the host. Its CNI
-# files are a copy of those of the host, which protect.sh makes.
+# install_namespace gives k0s a mount namespace. It still receives the mounts of the host. It has CNI
+# directories of its own, which protect.sh fills.
 install_namespace() {
   if [ "$isolation" = None ]; then
     return
@@ -87,9 +123,7 @@ UNIT
 # directories of k0s in them. /tmp has the sockets of X11 and ssh-agent.
 hide_files() {
   echo PrivateTmp=yes
-  for directory in $hidden; do
-    printf 'TemporaryFileSystem=%s:ro\n' "$directory"
-  done
+  printf '%s\n' "$hidden" | sed 's/$/:ro/; s/.* .*/"&"/; s/^/TemporaryFileSystem=/'
   {
     values k0s-directory
     k0s_directories
@@ -121,12 +155,23 @@ prepare_firewall() {
   sh "$record/protect.sh" check "$root"
 }
 
-# disk_flags prints the flags by which the kubelet evicts pods when half of the disk space that is
-# free now is used. A soft threshold leaves the hard ones of k0s and of a worker profile in force.
-disk_flags() {
-  path=$root$(k0s_directories | head -n 1)
-  while [ ! -d "$path/" ]; do path=${path%/*}; done
-  df -Pk "$path/" | awk 'NR == 2 && $4 > 0 {
-    printf "--eviction-soft=nodefs.available<%dMi --eviction-soft-grace-period=nodefs.available=0s\n", $4 / 2048
-  }'
+# eviction_thresholds prints when the kubelet evicts pods, each with its grace period: when half of
+# the disk space that is free now is used, and when the whole host is short of memory. Without a grace
+# period, the kubelet would also subtract that threshold from the memory of the pods.
+eviction_thresholds() {
+  if hides_files; then
+    path=$root$(k0s_directories | head -n 1)
+    while [ ! -d "$path/" ]; do path=${path%/*}; done
+    df -Pk "$path/" | awk 'NR == 2 && $4 > 0 { printf "nodefs.available %dMi 0s\n", $4 / 2048 }'
+  fi
+  awk -v reserve="$(tr -d Mi <"$here/reserved-memory")" '$1 == "MemTotal:" && reserve > 1 {
+    sixteenth = $2 / 1024 / 16
+    printf "memory.available %dMi 1s\n", (sixteenth < reserve / 2) ? sixteenth : reserve / 2
+  }' "$root/proc/meminfo"
+}
+
+# eviction_flags prints soft thresholds, which leave the hard ones of k0s and of a worker profile in force.
+eviction_flags() {
+  eviction_thresholds | awk '{ limits = limits comma $1 "<" $2; periods = periods comma $1 "=" $3; comma = "," }
+    END { if (NR) print "--eviction-soft=" limits, "--eviction-soft-grace-period=" periods }'
 }

@@ -37,6 +37,31 @@ BindPaths="/var/home/k0s"
 	})
 }
 
+func TestIsolation_HidesHomesWhereverTheyAre(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.touch(t, "data/my disk/ada/a", "data/moved/a", "data/high/a", "home/bob/a", "users/in/a", "users/out/a", "users/gdm/a",
+			"usr/home/eve/a", "var/lib/libvirt/a")
+		for link, target := range map[string]string{"ada": "data/my disk/ada", "unknown": "data/moved", "system": "usr"} {
+			require.NoError(t, os.Symlink("../"+target, h.root+"/home/"+link))
+		}
+		h.write(t, "etc/passwd", "ada:x:1000:9::/home/ada:\nbob:x:1001:9::/home/bob:\neve:x:1002:9::/usr/home/eve:\n"+
+			"high:x:1234567:9::/data/high:/bin/sh\nqemu:x:64055:9::/var/lib/libvirt:/usr/sbin/nologin\n")
+		h.program(t, "loginctl", "echo 10166 in no active")
+		h.program(t, "last", "echo out tty2 Mon")
+		h.touch(t, "var/lib/AccountsService/users/gdm")
+		h.program(t, "getent", `for name; do case $name in 10166) name=in ;; esac; echo "$name:*:10166:9::/users/$name:/bin/sh"; done`)
+		status, output := h.joinAs(t, Join{Isolation: "Files"})
+		require.Zero(t, status, output)
+		_, hidden, _ := strings.Cut(h.read(t, mountsPath), "PrivateTmp=yes\n")
+		require.Equal(t, `/data/high:ro /data/moved:ro "/data/my disk/ada:ro" /home:ro /media:ro /run/media:ro /users/gdm:ro /users/in:ro /users/out:ro `,
+			strings.NewReplacer("TemporaryFileSystem=", "", "\n", " ").Replace(hidden))
+		require.Contains(t, output, "cannot hide the home directory /usr/home/eve;")
+		require.NotContains(t, output, "libvirt")
+	})
+}
+
 func TestIsolation_IsReportedOrRefusedIfHostLacksIt(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -120,6 +145,7 @@ func TestProtect_KeepsSettingsOfOwner(t *testing.T) {
 	h.logged(t, "iptables", `[ "$2" != -C ]`)
 	h.logged(t, "ip6tables", `[ "$2" != -C ]`)
 	h.lend(t, Join{})
+	h.protect(t, "once")
 	h.write(t, oops, "1\n")
 	h.write(t, "proc/sys/kernel/panic", "10\n")
 	h.write(t, ipv6+"kube-bridge/accept_ra", "1\n")
@@ -152,10 +178,17 @@ func TestProtect_ClosesPort8080OnlyOfKubeRouter(t *testing.T) {
 	require.Equal(t, "1\n", h.read(t, mptcp))
 }
 
-func TestJoin_LeavesHalfOfFreeDiskSpace(t *testing.T) {
+func TestJoin_EvictsPodsBeforeOwnerLacksMemoryOrDisk(t *testing.T) {
 	t.Parallel()
-	h := newWorkstation(t, os.Getenv("PATH"))
-	h.program(t, "df", `[ "$2" = "$PWD/var/lib/" ] && printf "Filesystem\n/dev/sda 1048576000 1 209715200 1%% /\n"`)
-	h.lend(t, Join{Directories: []string{"/var/lib/k0s"}})
-	require.Contains(t, h.expand(t, DiskFlags), "--eviction-soft=nodefs.available<102400Mi ")
+	for _, test := range []struct{ isolation, reserve, limits, periods string }{
+		{"", "", "memory.available<2048Mi", "memory.available=1s"},
+		{"", "1Gi", "memory.available<512Mi", "memory.available=1s"},
+		{"Files", "", "nodefs.available<102400Mi,memory.available<2048Mi", "nodefs.available=0s,memory.available=1s"},
+		{"Files", "0%", "nodefs.available<102400Mi", "nodefs.available=0s"},
+	} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.program(t, "df", `[ "$2" = "$PWD/var/lib/" ] && printf "Filesystem\n/dev/sda 1048576000 1 209715200 1%% /\n"`)
+		h.lend(t, Join{Directories: []string{"/var/lib/k0s"}, Isolation: test.isolation, MemoryReserve: test.reserve})
+		require.Equal(t, "--eviction-soft="+test.limits+" --eviction-soft-grace-period="+test.periods, h.expand(t, EvictionFlags))
+	}
 }

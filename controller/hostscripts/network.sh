@@ -11,14 +11,14 @@ KERNEL_SETTINGS='vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel
 NETWORK_SETTINGS='net/ipv4/conf/all/route_localnet=1 net/netfilter/nf_conntrack_tcp_timeout_established=86400
   net/netfilter/nf_conntrack_tcp_timeout_close_wait=3600 net/mptcp/enabled=0'
 ROUTER_SETTINGS='net/ipv4/conf/all/forwarding=1 net/ipv4/conf/default/forwarding=1 net/ipv4/conf/all/accept_redirects=1
-  net/ipv6/conf/all/forwarding=1 net/ipv6/conf/default/forwarding=1
-  net/bridge/bridge-nf-call-iptables=1 net/bridge/bridge-nf-call-ip6tables=1'
+  net/ipv6/conf/all/forwarding=1 net/ipv6/conf/default/forwarding=1'
+BRIDGE_SETTINGS='net/bridge/bridge-nf-call-iptables=1 net/bridge/bridge-nf-call-ip6tables=1'
 
 record_network() {
   ls "$root/sys/module" >"$record/modules"
   # k0s loads this module in any case, and its settings do not exist before.
   system modprobe nf_conntrack
-  for setting in $KERNEL_SETTINGS $NETWORK_SETTINGS $ROUTER_SETTINGS; do
+  for setting in $KERNEL_SETTINGS $NETWORK_SETTINGS $ROUTER_SETTINGS $BRIDGE_SETTINGS; do
     grep -sH . "$root/proc/sys/${setting%=*}"
   done >"$record/settings"
   grep -lsx 1 "$root"/proc/sys/net/ipv?/conf/*/forwarding >"$record/forwarding"
@@ -75,6 +75,16 @@ undo_rules() {
     /^COMMIT/ { commit() }'
 }
 
+has_old_iptables() { system iptables --version 2>/dev/null | grep -q ' v1\.8\.[0-8] (nf_tables)'; }
+
+# rewrite_filter FAMILY stores the rules again in a form that an old iptables can read. kube-router
+# has written all of them with a newer one. The host would show "--dport 22 -j ACCEPT" without the
+# port, and open all ports by saving and restoring that. Only the iptables of k0s may read them.
+rewrite_filter() {
+  rules=$(limit 30 "$data_dir/bin/xtables-nft-multi" "$1-save" -c -t filter 2>/dev/null) || return
+  case $rules in *"] -A "*) printf '%s\n' "$rules" | system "$1-restore" -c -T filter ;; esac
+}
+
 # restore_firewall runs before k0s reset, which deletes the iptables programs of k0s.
 restore_firewall() {
   remove_own_rules
@@ -86,6 +96,10 @@ restore_firewall() {
       fi
     done
   done
+  if has_old_iptables; then
+    rewrite_filter iptables
+    rewrite_filter ip6tables
+  fi
   if owner_has_kubernetes; then
     return
   fi
@@ -188,10 +202,6 @@ restore_forwarding() {
   # The setting for all interfaces has overwritten that of each.
   grep -v /all/ "$record/forwarding" | while IFS= read -r file; do replace_setting "$file" 0 1; done
   grep -s . "$record/advertisements" | while IFS= read -r file; do replace_setting "$file" 2 1; done
-  # modprobe -r would also unload the module bridge, which deletes the bridges of the owner.
-  if is_new modules br_netfilter; then
-    system rmmod br_netfilter 2>/dev/null
-  fi
 }
 
 # restore_network leaves forwarding on if the owner has a new bridge: Docker, Podman or libvirt, if
@@ -202,9 +212,13 @@ restore_network() {
   if owner_has_kubernetes; then
     return
   fi
-  restore_settings $KERNEL_SETTINGS $NETWORK_SETTINGS
+  restore_settings $KERNEL_SETTINGS $NETWORK_SETTINGS $BRIDGE_SETTINGS
   remove_routes
   remove_links
+  # modprobe -r would also unload the module bridge, which deletes the bridges of the owner.
+  if is_new modules br_netfilter; then
+    system rmmod br_netfilter 2>/dev/null
+  fi
   if ! $new_bridge; then
     restore_forwarding
   fi

@@ -111,9 +111,9 @@ check_host() {
   if [ -n "$(values kubelet-directory)" ] && owner_has_kubernetes; then
     refuse "$UNCHECKED" "a Kubernetes of its owner uses /var/lib/kubelet; remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"
   fi
-  port=$(values port)
+  port=$(values free-port)
   if [ -n "$port" ] && is_listening "$port"; then
-    refuse "$UNCHECKED" "a program uses the kubelet's port $port; stop it, or add --port to --kubelet-extra-args in spec.bootstrapSpec"
+    refuse "$UNCHECKED" "a program uses the kubelet's port $port; stop it, or choose another with --profile, or --port in --kubelet-extra-args, in spec.bootstrapSpec"
   fi
   foreign=$(k0s_directories | while IFS= read -r path; do foreign_file "$path"; done | head -n 1)
   if [ -n "$foreign" ]; then
@@ -137,7 +137,7 @@ reserve_memory() {
   elif [ -n "$(values reserve)" ]; then
     refuse "$UNCHECKED" "spec.memoryReserve $(values reserve) leaves pods less than 256Mi of its memory; set a lower value"
   fi
-  refuse "$UNCHECKED" "the programs that run on it leave pods less than 256Mi of its memory"
+  refuse "$UNCHECKED" "the programs that run on it leave pods less than 256Mi of its memory; if a cache such as that of ZFS uses it, set spec.memoryReserve"
 }
 
 # write_record copies the scripts to the disk, and records the state of the host. Without the name of
@@ -150,7 +150,7 @@ write_record() {
     cp "$here/$script.sh" "$record" || return 1
   done
   {
-    grep -E '^(token|created|reserve|isolation|login|port|program|download) ' "$here/data"
+    grep -E '^(token|file|created|reserve|isolation|login|port|free-port|program|download) ' "$here/data"
     printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
     k0s_directories | sed 's/^/directory /'
   } >"$record/data"
@@ -176,6 +176,20 @@ install_units() {
   return 0
 }
 
+# report_firewalls logs what the firewall of the owner does to the cluster. Only he may open it.
+report_firewalls() {
+  ports="the ports of kube-router (179) and the kubelet ($(values port))"
+  if system firewall-cmd --state >/dev/null; then
+    say "firewalld is active. Unless it is set up as in docs/concepts/hosts.md, it blocks traffic between pods, and $ports"
+  fi
+  if system ufw status | grep -qx 'Status: active'; then
+    say "ufw is active. Unless it is set up as in docs/concepts/hosts.md, it blocks $ports"
+  fi
+  if has_old_iptables; then
+    say "Do not save the firewall while this machine is lent: its iptables is older than 1.8.9, and shows rules without their ports"
+  fi
+} </dev/null
+
 prepare_host() {
   check_host
   check_uploads
@@ -193,5 +207,6 @@ prepare_host() {
     clean_up
     refuse "$UNCHECKED" "its units cannot be installed in $units"
   fi
-  disk_flags >"$here/disk-flags"
+  eviction_flags >"$here/eviction-flags"
+  report_firewalls
 }

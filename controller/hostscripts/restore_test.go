@@ -54,7 +54,7 @@ func (h host) lend(t *testing.T, join Join) {
 
 func (h host) install(t *testing.T) {
 	t.Helper()
-	flags := h.expand(t, "--hostname-override=ws-1 "+CgroupFlags+" --system-reserved=memory="+ReservedMemory)
+	flags := h.expand(t, "--hostname-override=ws-1 "+CgroupFlags+" "+EvictionFlags+" --system-reserved=memory="+ReservedMemory)
 	h.write(t, unitPath, "ExecStart="+h.root+"/usr/local/bin/k0s worker --kubelet-extra-args="+
 		strings.ReplaceAll(flags, " ", `\x20`)+" --labels=k0smotron.io/machine-name=ws-1\n")
 	h.write(t, "var/lib/k0s/kubelet.conf", "    server: https://127.0.0.1:1\n    client-certificate: kubelet.pem\n    client-key: kubelet.pem\n")

@@ -80,14 +80,16 @@ stop_slice() {
   remove_cgroup "$@" || true
 }
 
-# install_protection runs protect.sh before, beside and after k0s. k0s does not start without it. Pods
-# end with k0s: its next start has another mount namespace, and a shutdown would wait 90 s for them.
+# install_protection runs protect.sh before, beside and after k0s. k0s does not start without it, but
+# Requires would also restart k0s with it. Pods end with k0s: its next start has another mount
+# namespace, and a shutdown would wait 90 s for them.
 install_protection() {
   cat >"$drop_ins/10-5spot-protect.conf" <<UNIT || return 1
 [Unit]
-Requires=5spot-protect.service
+Wants=5spot-protect.service
 After=5spot-protect.service
 [Service]
+ExecStartPre=/bin/sh $record/protect.sh before-k0s
 ExecStopPost=-/bin/sh $record/protect.sh kill-pods
 UNIT
   cat >"$units/5spot-protect.service" <<UNIT
@@ -100,11 +102,37 @@ ExecStartPre=/bin/sh $record/protect.sh once
 ExecStart=/bin/sh $record/protect.sh repeat
 $(recorded slice | sed 's/^/Slice=/')
 SyslogIdentifier=5spot-protect
+Restart=always
+RestartSec=3
 TimeoutStopSec=5
 UNIT
 }
 
 stop_protection() { system systemctl stop 5spot-protect.service 2>/dev/null; }
+
+# show_plugins lets the host see the CNI programs of the cluster behind its own, because Cilium runs
+# helpers from there in the mount namespace of the host. What the owner writes stays on his disk.
+show_plugins() {
+  plugins=$root/opt/cni/bin copy=$record/private/opt/cni/bin work=$root/opt/cni/.5spot
+  if ! plugins_are_shown; then
+    mkdir -p "$plugins" "$copy" "$work"
+    system mount -t overlay -o "lowerdir=$copy,upperdir=$plugins,workdir=$work" 5spot "$plugins"
+  fi
+}
+
+plugins_are_shown() { grep -qs '^5spot [^ ]* overlay ' "$root/proc/mounts"; }
+
+# hide_plugins undoes that. It deletes the work directory of the overlay, and the device files by
+# which that marks deleted files.
+hide_plugins() {
+  if plugins_are_shown; then
+    system umount -l "$root/opt/cni/bin" || return
+  fi
+  if [ -d "$root/opt/cni/.5spot" ]; then
+    find "$root/opt/cni/bin/" -xdev -type c -exec rm {} +
+    remove_tree "$root/opt/cni/.5spot"
+  fi
+}
 
 install_guard() {
   cat >"$drop_ins/10-5spot.conf" <<UNIT || return 1
@@ -129,6 +157,7 @@ UNIT
 }
 
 remove_units() {
+  hide_plugins
   if [ "$owner" = "$machine" ] && $installed; then
     each_pod_cgroup remove_cgroup
   fi

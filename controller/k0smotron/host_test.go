@@ -75,3 +75,17 @@ func TestLendWhileLocked_ReachesTheHostAndOutdatesItsCheck(t *testing.T) {
 	require.NotEqual(t, before, joinCheck(sm))
 	require.True(t, joinOf(sm, map[string]any{}).LendWhileLocked)
 }
+
+func TestJoinOf_LeavesPortToWorkerProfile(t *testing.T) {
+	for argument, want := range map[string]bool{
+		"--debug":                                false,
+		"--profile=desk":                         true,
+		"--profile desk":                         true,
+		"--kubelet-extra-args=--profiling=false": false,
+	} {
+		join := joinOf(&v1alpha1.ScheduledMachine{}, map[string]any{"args": []any{argument}})
+		require.Equal(t, want, join.PortInProfile, argument)
+	}
+	both := map[string]any{"args": []any{"--profile=desk", "--kubelet-extra-args=--port=10260"}}
+	require.False(t, joinOf(&v1alpha1.ScheduledMachine{}, both).PortInProfile, "the flag overrides the profile")
+}

@@ -39,6 +39,7 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	}
 	arguments := fmt.Sprintln(others...)
 	join.ExternalRuntime, join.Directories = strings.Contains(arguments, "--cri-socket"), directoriesOf(arguments)
+	join.PortInProfile = strings.Contains(arguments, "--profile") && option(flags, "--port", `[0-9]+`) == ""
 	standard := regexp.MustCompile(`-root-dir[= "']+/var/lib/kubelet/?(["'\s]|$)`)
 	join.StandardKubeletDirectory = standard.MatchString(arguments + flags)
 	if !GetsCleanUp(sm) {
@@ -113,8 +114,8 @@ func addKubeletFlags(bootstrap map[string]any, join hostscripts.Join) {
 		return
 	}
 	others, flags := splitArguments(bootstrap)
-	if limitsDisk {
-		flags = " " + hostscripts.DiskFlags + flags
+	if limitsDisk || reserves {
+		flags = " " + hostscripts.EvictionFlags + flags
 	}
 	if join.Idle {
 		flags = hostscripts.CgroupFlags + flags

@@ -31,6 +31,7 @@ func (s *environment) isIsolated() {
 	})
 	require.Equal(s, corev1.PodSucceeded, s.podStatus("curious").Phase, s.onHost("sh", "-c", "cat /var/log/pods/default_curious_*/*/*.log"))
 	require.Equal(s, "of the owner", s.onHost("cat", "/opt/cni/bin/bridge"))
+	require.Equal(s, "10-kuberouter.conflist", s.onHost("ls", "/var/lib/5spot-host/private/etc/cni/net.d"))
 	require.NotRegexp(s, "k0s|cni-test", s.onHost("cat", "/proc/mounts"))
 
 	s.onHost("nft", "delete", "table", "inet", "fivespot")
@@ -52,4 +53,25 @@ func (s *environment) keepsTheOwnersNetworks() {
 	require.Contains(s, s.onHost("journalctl", "-t", "5spot-protect"), "Closing port 8080")
 	s.await("an oops does not reboot the host", func() bool { return s.onHost("sysctl", "-n", "kernel.panic_on_oops") == "0" })
 	require.Equal(s, "2", s.onHost("sysctl", "-n", "net.ipv6.conf.lan.accept_ra"))
+}
+
+func (s *environment) restartsTheProtection() {
+	k0s := s.unit("k0sworker", "MainPID")
+	s.onHost("systemctl", "restart", "5spot-protect")
+	s.onHost("systemctl", "kill", "5spot-protect")
+	s.await("the service is back", func() bool {
+		return s.unit("5spot-protect", "NRestarts") == "1" && s.unit("5spot-protect", "ActiveState") == "active"
+	})
+	require.Equal(s, k0s, s.unit("k0sworker", "MainPID"))
+}
+
+// runsAHelperOnTheHost does what two init containers of Cilium do, and ends the loan.
+func (s *environment) runsAHelperOnTheHost() {
+	s.onHost("sh", "-c", "echo of the owner >/opt/cni/bin/bridge")
+	s.onHost("nsenter", "--target", s.unit("k0sworker", "MainPID"), "--mount", "sh", "-ec",
+		`cd /opt/cni/bin; cp /bin/true helper; cp helper bridge; nsenter --mount=/proc/1/ns/mnt "$PWD/helper"`)
+	s.await("the agent is armed", s.armed)
+	s.onHost("systemctl", "start", "owner")
+	s.awaitCleanHost()
+	require.Equal(s, "bin\nbridge\nof the owner", s.onHost("sh", "-c", "cd /opt/cni; ls -A; ls -A bin; cat bin/bridge"))
 }

@@ -42,6 +42,7 @@ func TestHostScripts_OverSSH(t *testing.T) {
 		}},
 		{"the next join removes the k0s that was left behind", func(s *environment) {
 			s.cleanUpWith()
+			s.onHost("mount", "-t", "tmpfs", "disk", "/opt/cni") // for the last step: an overlay cannot write to another
 			s.lendAgain()
 			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "still installed for an earlier Machine")
 		}},
@@ -53,6 +54,8 @@ func TestHostScripts_OverSSH(t *testing.T) {
 			s.onHost("systemctl", "start", "k0sworker")
 			s.await("the pod runs again", func() bool { return s.runs("stubborn") })
 		}},
+		{"the protection restarts without k0s", (*environment).restartsTheProtection},
+		{"a network plugin runs its helper on the host", (*environment).runsAHelperOnTheHost},
 	})
 }
 
