@@ -46,7 +46,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} Nodes have no armed agent"
-            description: "They take no new pods. Until they lose the others, a listed program may not end them. Condition AgentReady of their ScheduledMachines has the cause."
+            description: "They take no new pods. Those that run are deleted after ten minutes, or earlier by the host if its agent has failed and a listed program runs. Condition AgentReady of their ScheduledMachines has the cause."
             runbook_url: docs/on-call.md#fivespotagentnotarmed
         - alert: FiveSpotMachineReplaced
           expr: max by (cluster, namespace) (fivespot_broken_machines) > 0
