@@ -65,7 +65,7 @@ func (m *memory) recall(key childcluster.ClusterKey, o *observed, machines []des
 	defer m.mu.Unlock()
 	pending := func(end time.Time) bool {
 		left := end.Sub(now)
-		if left > 0 && (next == 0 || left < next) {
+		if sooner := next == 0 || left < next; left > 0 && sooner {
 			next = left
 		}
 		return left > 0
@@ -78,7 +78,9 @@ func (m *memory) recall(key childcluster.ClusterKey, o *observed, machines []des
 			state := stateOf(d.node)
 			h.expired = state.RenewedAt != "" && !pending(h.reportedAt.Add(state.Timeout()))
 			nodes[d.node.Name], d.expired = h, h.expired
-			d.yields = o.foreign(*d) && (d.unmapped || pending(h.lostAt.Add(yieldDelay)))
+			if o.foreign(*d) {
+				d.yields = d.unmapped || pending(h.lostAt.Add(yieldDelay))
+			}
 		}
 	}
 	if len(nodes) == 0 {

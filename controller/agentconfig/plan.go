@@ -221,7 +221,8 @@ func (o *observed) ownedNodes() []string {
 	names := map[string]bool{}
 	for name, node := range o.nodes {
 		configMap := o.configs[reclaim.ConfigMapName(name)]
-		if node.ProjectedBy == o.ownerID || configMap != nil && o.ours(configMap) {
+		ownsConfig := configMap != nil && o.ours(configMap)
+		if node.ProjectedBy == o.ownerID || ownsConfig {
 			names[name] = true
 		}
 	}

@@ -1,6 +1,7 @@
 package agentconfig
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -110,8 +111,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		return ctrl.Result{}, err
 	}
 	next := r.memory.recall(key, seen, machines, time.Now())
-	if asked := exemptWithoutInstaller(ctx, connection, machines); asked && (next == 0 || next > installerInterval) {
-		next = installerInterval
+	if exemptWithoutInstaller(ctx, connection, machines) {
+		next = min(cmp.Or(next, installerInterval), installerInterval)
 	}
 	retry, err := seen.apply(ctx, connection, machines)
 	stale, reportErr := r.report(ctx, machines, seen, unreachable)

@@ -53,7 +53,8 @@ func same(before, condition *metav1.Condition) bool {
 // conditionOf is condition for a newer ScheduledMachine. If its spec has changed, the configuration of
 // the agent is outdated, and the next pass sets the condition.
 func (r *Reconciler) conditionOf(ctx context.Context, latest *v1alpha1.ScheduledMachine, d desired, seen *observed, unreachable error) error {
-	if !beingRemoved(latest) && (latest.Generation != d.sm.Generation || latest.UID != d.sm.UID) {
+	changed := latest.Generation != d.sm.Generation || latest.UID != d.sm.UID
+	if changed && !beingRemoved(latest) {
 		return errStale
 	}
 	d.sm = latest

@@ -30,13 +30,14 @@ func (d desired) mayTakePods() bool {
 	state := stateOf(d.node)
 	// An agent of an earlier version neither renews its state nor reports whether its list is its own.
 	mayBeOwn := check != v1alpha1.AgentCheckCurrentList && state.RenewedAt == ""
-	return !d.expired && (d.acceptsList(state) || mayBeOwn) &&
-		slices.Contains([]string{reclaim.StateArmed, reclaim.StateRequesting, reclaim.StateRequested}, state.State)
+	listAccepted := d.acceptsList(state) || mayBeOwn
+	return !d.expired && listAccepted && slices.Contains([]string{reclaim.StateArmed, reclaim.StateRequesting, reclaim.StateRequested}, state.State)
 }
 
 func (d desired) acceptsList(state reclaim.AgentState) bool {
 	check, _ := d.sm.AgentCheck()
-	return state.ConfigHash == d.list.hash || check == v1alpha1.AgentCheckOwnList || check != v1alpha1.AgentCheckCurrentList && state.OwnList
+	ownListAllowed := state.OwnList && check != v1alpha1.AgentCheckCurrentList
+	return state.ConfigHash == d.list.hash || check == v1alpha1.AgentCheckOwnList || ownListAllowed
 }
 
 // planTaints returns one sequence for each Node whose taint has to change.

@@ -139,8 +139,8 @@ func GetOwned(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachin
 	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || meta.IsNoMatchError(err) {
 		return nil, nil
 	}
-	machines := machine != nil && metav1.IsControlledBy(object, machine)
-	if err != nil || !OwnedBy(object, sm) && !machines {
+	ofMachine := machine != nil && metav1.IsControlledBy(object, machine)
+	if owned := ofMachine || OwnedBy(object, sm); err != nil || !owned {
 		return nil, err
 	}
 	return object, nil

@@ -70,10 +70,12 @@ func rival(sm *v1alpha1.ScheduledMachine, node string, machines []unstructured.U
 		other := &machines[i]
 		mapped, _ := NodeRef(other)
 		named := other.GetName() == node
-		if !named && mapped != node || other.GetName() == sm.Name || cluster(other) != sm.Spec.ClusterName {
+		if unrelated := !named && mapped != node; unrelated || other.GetName() == sm.Name || cluster(other) != sm.Spec.ClusterName {
 			continue
 		}
-		if hostname := other.GetAnnotations()[v1alpha1.SystemHostnameAnnotation]; named && hostname != "true" || mapped == node && hostname != "false" {
+		hostname := other.GetAnnotations()[v1alpha1.SystemHostnameAnnotation]
+		byName, byMapping := named && hostname != "true", mapped == node && hostname != "false"
+		if byName || byMapping {
 			return other.GetName()
 		}
 	}

@@ -24,7 +24,8 @@ func Restored(machine *unstructured.Unstructured, sm *v1alpha1.ScheduledMachine)
 // Machine, or was adopted by this one already. Its template can have changed since then.
 func CreatedTogether(object, machine *unstructured.Unstructured, sm *v1alpha1.ScheduledMachine) bool {
 	uid, marked := object.GetAnnotations()[v1alpha1.OwnerUIDAnnotation]
-	return marked && (uid == machine.GetAnnotations()[v1alpha1.OwnerUIDAnnotation] || uid == string(sm.UID))
+	sameOwner := uid == machine.GetAnnotations()[v1alpha1.OwnerUIDAnnotation] || uid == string(sm.UID)
+	return marked && sameOwner
 }
 
 // Adopt makes the ScheduledMachine the owner of an object that was created for its previous UID.

@@ -76,7 +76,7 @@ func checkUser(u *clientcmdapi.AuthInfo) error {
 		return refused("users[].user.as is not supported; give a credential of that user")
 	case u.Username != "" || u.Password != "":
 		return refused("users[].user.username and password are not supported by Kubernetes any more; give a token or a client certificate inline")
-	case u.Token == "" && (len(u.ClientCertificateData) == 0 || len(u.ClientKeyData) == 0):
+	case u.Token == "" && len(u.ClientCertificateData) == 0, u.Token == "" && len(u.ClientKeyData) == 0:
 		return refused("users[].user has no credential; give a token, or client-certificate-data with client-key-data")
 	}
 	return nil

@@ -62,8 +62,9 @@ func (l limited) RoundTrip(request *http.Request) (*http.Response, error) {
 }
 
 func isWatch(request *http.Request) bool {
-	watch := request.URL.Query().Get("watch")
-	return request.Method == http.MethodGet && (watch == "true" || watch == "1")
+	value := request.URL.Query().Get("watch")
+	watches := value == "true" || value == "1"
+	return request.Method == http.MethodGet && watches
 }
 
 func isProtobuf(response *http.Response) bool {

@@ -94,8 +94,9 @@ func allocatableCPU(all corev1.ResourceList) corev1.ResourceList {
 func strippedTaints(taints []corev1.Taint) []corev1.Taint {
 	var kept []corev1.Taint
 	for _, t := range taints {
-		own := IsOutOfService(t) && !slices.ContainsFunc(kept, IsOutOfService) || IsNotArmed(t) && !slices.ContainsFunc(kept, IsNotArmed)
-		if own || len(kept) < maxTaints {
+		firstOutOfService := IsOutOfService(t) && !slices.ContainsFunc(kept, IsOutOfService)
+		firstNotArmed := IsNotArmed(t) && !slices.ContainsFunc(kept, IsNotArmed)
+		if firstOutOfService || firstNotArmed || len(kept) < maxTaints {
 			t.Key, t.Value, t.Effect = cut(t.Key, maxField), cut(t.Value, maxField), cut(t.Effect, maxField)
 			kept = append(kept, t)
 		}

@@ -35,15 +35,21 @@ func Faults(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []met
 	for _, kind := range []string{v1alpha1.ConditionNodeIdentityMismatch, v1alpha1.ConditionTaintOwnershipConflict, v1alpha1.ConditionNotBroughtOver,
 		v1alpha1.ConditionAddressInUse} {
 		was, is := meta.FindStatusCondition(before, kind), meta.FindStatusCondition(sm.Status.Conditions, kind)
-		if is != nil && (was == nil || was.Message != is.Message) {
+		if is != nil && !repeats(was, is) {
 			send(to, sm, corev1.EventTypeWarning, kind, is.Message)
 		}
 	}
 	const resolved = v1alpha1.ConditionSpotScheduleResolved
 	was, is := meta.FindStatusCondition(before, resolved), meta.FindStatusCondition(sm.Status.Conditions, resolved)
-	if is != nil && is.Status == metav1.ConditionFalse && (was == nil || was.Reason != is.Reason) {
+	sameReason := was != nil && is != nil && was.Reason == is.Reason
+	if is != nil && is.Status == metav1.ConditionFalse && !sameReason {
 		send(to, sm, corev1.EventTypeWarning, is.Reason, is.Message)
 	}
+}
+
+// repeats reports whether a condition is unchanged. was may be nil.
+func repeats(was, is *metav1.Condition) bool {
+	return was != nil && was.Reason == is.Reason && was.Message == is.Message
 }
 
 // Hold records that a reclaimed machine was released, or that its schedule was disabled.
@@ -82,7 +88,7 @@ func Adopted(to events.EventRecorder, sm *v1alpha1.ScheduledMachine) {
 // AlreadyRunning records that the condition AgentReady has a new list of programs that were already
 // running when their entry was added to spec.killIfCommands. Either condition may be nil.
 func AlreadyRunning(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, was, is *metav1.Condition) {
-	if is == nil || is.Reason != v1alpha1.ReasonAlreadyRunning || was != nil && was.Reason == is.Reason && was.Message == is.Message {
+	if is == nil || is.Reason != v1alpha1.ReasonAlreadyRunning || repeats(was, is) {
 		return
 	}
 	send(to, sm, corev1.EventTypeWarning, is.Reason, is.Message)

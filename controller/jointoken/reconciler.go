@@ -87,7 +87,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (resul
 		tokens = append(tokens, &current)
 	}
 	for _, t := range tokens {
-		if !t.revoked && (machine == nil || t.precedes(current) || r.used(ctx, machine, t)) {
+		if t.revoked {
+			continue
+		}
+		if machine == nil || t.precedes(current) || r.used(ctx, machine, t) {
 			t.revoked = r.Now().After(t.expires) || r.revoke(ctx, t)
 		}
 		if !t.revoked {

@@ -165,7 +165,8 @@ func isKind(template v1alpha1.ObjectTemplate, kind string) bool {
 // isEmpty reports whether a field is absent, an empty string or an empty list.
 func isEmpty(field any) bool {
 	list, isList := field.([]any)
-	return field == nil || field == "" || isList && len(list) == 0
+	emptyList := isList && len(list) == 0
+	return field == nil || field == "" || emptyList
 }
 
 // listOf returns a list that may be absent. ok is false if the field has another type, which the

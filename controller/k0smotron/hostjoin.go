@@ -110,7 +110,8 @@ func pathsOf(bootstrap map[string]any) []string {
 func addKubeletFlags(bootstrap map[string]any, join hostscripts.Join) {
 	reserves := join.MemoryReserve == "" || strings.ContainsAny(join.MemoryReserve, "123456789")
 	limitsDisk := v1alpha1.HostIsolation(join.Isolation).HidesFiles()
-	if _, ok := listOf(bootstrap, "args"); !ok || !reserves && !join.Idle && !limitsDisk {
+	needsFlags := reserves || join.Idle || limitsDisk
+	if _, ok := listOf(bootstrap, "args"); !ok || !needsFlags {
 		return
 	}
 	others, flags := splitArguments(bootstrap)

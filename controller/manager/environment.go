@@ -36,7 +36,7 @@ func withLeaseNamespace(flags *pflag.FlagSet, lookup func(string) (string, bool)
 	if flags.Changed("leader-election-namespace") {
 		lease = flags.Lookup("leader-election-namespace").Value.String()
 	}
-	if namespace == "" || lease != "" && lease != namespace {
+	if otherLease := lease != "" && lease != namespace; namespace == "" || otherLease {
 		return lookup
 	}
 	return func(name string) (string, bool) {

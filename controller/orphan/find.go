@@ -33,7 +33,8 @@ type orphan struct {
 
 // isDueSoon reports whether the deletion waits for volumes, or for the end of its owner's removal.
 func (o *orphan) isDueSoon() bool {
-	return o.unmounts || o.owner != nil && o.owner.Status.RemovalUnderWay() != nil
+	ownerLeaves := o.owner != nil && o.owner.Status.RemovalUnderWay() != nil
+	return o.unmounts || ownerLeaves
 }
 
 // findOrphans returns the lent Nodes without a Machine, with the times that they had before.
@@ -44,12 +45,16 @@ func (r *Reconciler) findOrphans(ctx context.Context, key childcluster.ClusterKe
 	}
 	byNode, orphans := capi.ByNode(machines), map[types.UID]*orphan{}
 	for _, node := range nodes {
-		if byNode[node.Name] != nil || node.LentTo != "" && node.LentTo != key.Namespace+"/"+key.ClusterName() {
+		lentElsewhere := node.LentTo != "" && node.LentTo != key.Namespace+"/"+key.ClusterName()
+		if byNode[node.Name] != nil || lentElsewhere {
 			continue
 		}
 		presumed := r.presumedOwner(ctx, key, node)
 		// The name is no mark: a Node that was joined by hand may have that of a ScheduledMachine.
-		marked := (node.LentTo != "" || presumed != nil && node.MachineName != "") && (presumed == nil || childcluster.Key(presumed) == key)
+		labelled := presumed != nil && node.MachineName != ""
+		wasLent := node.LentTo != "" || labelled
+		sameConnection := presumed == nil || childcluster.Key(presumed) == key
+		marked := wasLent && sameConnection
 		if owner := r.ownerOf(ctx, key, node, marked, byNode); marked || owner != nil {
 			o := cmp.Or(before[node.UID], &orphan{since: r.Now()})
 			o.node, o.owner, o.requests = node, owner, marked && requests(node, presumed)
@@ -65,8 +70,10 @@ func (r *Reconciler) ownerOf(ctx context.Context, key childcluster.ClusterKey, n
 	candidates, _ := childcluster.OwnersOf(ctx, r.Client, key, node.Name) // a synced cache does not fail
 	for _, sm := range candidates {
 		last := sm.Status.LastHost
-		sameHost := sm.Name == node.Name || last != nil && *last == v1alpha1.HostIdentity{NodeName: node.Name, MachineID: node.MachineID}
-		settled := hadMachine(&sm.Status) || marked && r.Now().Sub(sm.CreationTimestamp.Time) >= restoreDelay
+		joinedLast := last != nil && *last == v1alpha1.HostIdentity{NodeName: node.Name, MachineID: node.MachineID}
+		sameHost := sm.Name == node.Name || joinedLast
+		restoreOver := marked && r.Now().Sub(sm.CreationTimestamp.Time) >= restoreDelay
+		settled := hadMachine(&sm.Status) || restoreOver
 		if sameHost && settled && byNode[sm.Name] == nil && !capi.MovedAway(sm) {
 			return sm
 		}
@@ -88,7 +95,8 @@ func (r *Reconciler) presumedOwner(ctx context.Context, key childcluster.Cluster
 // requests reports whether a Node has a request that its ScheduledMachine, if there is one, does
 // not ignore.
 func requests(node *childcluster.Node, sm *v1alpha1.ScheduledMachine) bool {
-	return node.Requested && (sm == nil || len(sm.Spec.KillIfCommands) > 0)
+	ignored := sm != nil && len(sm.Spec.KillIfCommands) == 0
+	return node.Requested && !ignored
 }
 
 // hadMachine reports whether this controller has created a Machine for the ScheduledMachine. After
@@ -120,6 +128,7 @@ func (r *Reconciler) isAbandoned(ctx context.Context, key childcluster.ClusterKe
 // mayJoinAs reports whether Cluster API may still map a Machine to a Node with another name.
 func mayJoinAs(machine *unstructured.Unstructured, node *childcluster.Node) bool {
 	_, mapped := capi.NodeRef(machine)
-	label := node.MachineName
-	return !mapped && (label == machine.GetName() || label == "" && machine.GetAnnotations()[v1alpha1.SystemHostnameAnnotation] == "true")
+	anyName := node.MachineName == "" && machine.GetAnnotations()[v1alpha1.SystemHostnameAnnotation] == "true"
+	fits := node.MachineName == machine.GetName() || anyName
+	return !mapped && fits
 }

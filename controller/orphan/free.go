@@ -35,13 +35,13 @@ func (r *Reconciler) freeOrphans(ctx context.Context, key childcluster.ClusterKe
 
 // freeWhenDue applies the table of the package comment.
 func (r *Reconciler) freeWhenDue(ctx context.Context, key childcluster.ClusterKey, child *childcluster.Connection, o *orphan) error {
-	if o.unmounts || o.requests && !r.Suspended {
+	if urgent := o.requests && !r.Suspended; o.unmounts || urgent {
 		return r.free(ctx, child, o)
 	}
 	owned := o.owner != nil && o.owner.Status.RemovalUnderWay() == nil
 	announces := o.announced.IsZero() && r.Now().Sub(o.since) >= checkInterval
 	unopposed := o.isUnopposed(r.Now())
-	if !owned && !announces && !unopposed || mayStillWrite(o.node) {
+	if due := owned || announces || unopposed; !due || mayStillWrite(o.node) {
 		return nil
 	}
 	if live, err := child.LiveNode(ctx, o.node.Name); live == nil || live.UID != o.node.UID {

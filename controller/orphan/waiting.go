@@ -33,11 +33,14 @@ func (r *Reconciler) reportWaiting(ctx context.Context, key childcluster.Cluster
 	before, waiting := seen.requested, map[string]string{}
 	seen.requested, seen.waiting = map[types.UID]time.Time{}, 0
 	for _, node := range nodes {
-		if o := seen.orphans[node.UID]; !node.Requested || o != nil && o.unmounts {
+		o := seen.orphans[node.UID]
+		if unmounts := o != nil && o.unmounts; !node.Requested || unmounts {
 			continue
 		}
 		sm := r.reportedOn(ctx, key, node)
-		if !requests(node, sm) || sm != nil && (sm.Status.RemovalUnderWay() != nil || childcluster.Key(sm) != key) {
+		handled := sm != nil && sm.Status.RemovalUnderWay() != nil
+		otherConnection := sm != nil && childcluster.Key(sm) != key
+		if !requests(node, sm) || handled || otherConnection {
 			continue
 		}
 		seen.requested[node.UID] = cmp.Or(before[node.UID], r.Now())
@@ -65,7 +68,8 @@ func (r *Reconciler) reportedOn(ctx context.Context, key childcluster.ClusterKey
 
 // storeWaiting sets the condition, or removes it if node is "".
 func (r *Reconciler) storeWaiting(ctx context.Context, cached *v1alpha1.ScheduledMachine, node string) error {
-	if cached.Status.RemovalUnderWay() != nil || node == "" && meta.FindStatusCondition(cached.Status.Conditions, v1alpha1.ConditionReclaimWaiting) == nil {
+	alreadyRemoved := node == "" && meta.FindStatusCondition(cached.Status.Conditions, v1alpha1.ConditionReclaimWaiting) == nil
+	if cached.Status.RemovalUnderWay() != nil || alreadyRemoved {
 		return nil
 	}
 	sm := cached.DeepCopy()

@@ -69,7 +69,7 @@ func parseWindows(spec v1alpha1.Schedule) ([]calendar, error) {
 func checkForm(spec v1alpha1.Schedule) error {
 	pair := len(spec.DaysOfWeek) > 0 || len(spec.HoursOfDay) > 0
 	switch {
-	case len(spec.Windows) > 0 && (pair || spec.Cron != ""):
+	case len(spec.Windows) > 0 && pair, len(spec.Windows) > 0 && spec.Cron != "":
 		return errors.New("spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay; " +
 			"move the days and hours into a window, for example windows: [{daysOfWeek: [mon-fri], hoursOfDay: ['19-6']}]")
 	case spec.Cron != "" && pair:

@@ -9,6 +9,6 @@
 //
 // It never creates a Machine while a reclaim holds the machine out (package emergency). To be sure
 // of that with a stale cache, it first reads from the API server that the Machine does not exist,
-// and then the ScheduledMachine. The record of a removal is stored before its Machine is deleted,
+// and then the ScheduledMachine. The record of a removal, status.reclaim, is stored before its Machine is deleted,
 // so that the second read always includes it.
 package scheduledmachine

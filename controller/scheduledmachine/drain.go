@@ -40,12 +40,12 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 	if !joined || s.clusterDeleted() {
 		return wait{}, nil
 	}
-	record := s.sm.Status.Shutdown
-	if record.DrainedAt != nil && s.node != nil {
+	shutdown := s.sm.Status.Shutdown
+	if shutdown.DrainedAt != nil && s.node != nil {
 		return wait{}, nil
 	}
-	if record.DrainStartedAt == nil {
-		record.DrainStartedAt = new(microtime(s.now))
+	if shutdown.DrainStartedAt == nil {
+		shutdown.DrainStartedAt = new(microtime(s.now))
 	}
 	end := s.drainEnd()
 	if s.reached(end) {
@@ -116,11 +116,11 @@ func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
 	if result == "" || !s.node.UsesVolumes() || s.node.OutOfService {
 		return wait{}, nil
 	}
-	record, timedOut := s.sm.Status.Shutdown, result == metrics.DrainTimedOut
-	if record.DrainedAt == nil {
-		record.DrainedAt = new(microtime(s.now))
+	shutdown, timedOut := s.sm.Status.Shutdown, result == metrics.DrainTimedOut
+	if shutdown.DrainedAt == nil {
+		shutdown.DrainedAt = new(microtime(s.now))
 	}
-	end := record.DrainedAt.Add(volumeTimeout)
+	end := shutdown.DrainedAt.Add(volumeTimeout)
 	if s.reached(end) {
 		return wait{}, nil
 	}

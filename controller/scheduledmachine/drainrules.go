@@ -112,7 +112,8 @@ func decodeDrainRule(object *unstructured.Unstructured, machine, cluster labels.
 		if err != nil {
 			return rule, false, fmt.Errorf("spec.machines[%d]: %w", i, err)
 		}
-		applies = applies || machines.Matches(machine) && clusters.Matches(cluster)
+		matches := machines.Matches(machine) && clusters.Matches(cluster)
+		applies = applies || matches
 	}
 	switch rule.Behavior = from.Spec.Drain.Behavior; rule.Behavior {
 	case drain.Evict:

@@ -25,16 +25,16 @@ func (r *Reconciler) updateHold(ctx context.Context, s *scope) (wait, error) {
 		return wait{}, nil
 	}
 	s.restoreHold()
-	record := s.sm.Status.Reclaim
-	if !record.Holds() {
+	reclaimed := s.sm.Status.Reclaim
+	if !reclaimed.Holds() {
 		return wait{}, r.copyHold(ctx, s)
 	}
 	var returnsAt time.Time
 	if s.sm.Spec.Returns() {
-		if record.ReturnsAt == nil { // afterReclaim was changed after the reclaim
-			record.ReturnsAt = new(metav1.NewTime(record.ObservedAt.Add(s.sm.Spec.ReturnDelay())))
+		if reclaimed.ReturnsAt == nil { // afterReclaim was changed after the reclaim
+			reclaimed.ReturnsAt = new(metav1.NewTime(reclaimed.ObservedAt.Add(s.sm.Spec.ReturnDelay())))
 		}
-		returnsAt = record.ReturnsAt.Time
+		returnsAt = reclaimed.ReturnsAt.Time
 	}
 	if s.reached(returnsAt) || s.releasedByUser() {
 		return wait{}, r.release(ctx, s)
@@ -45,7 +45,7 @@ func (r *Reconciler) updateHold(ctx context.Context, s *scope) (wait, error) {
 		}
 	}
 	s.set(v1alpha1.ConditionReclaimed, yes(v1alpha1.ReasonEmergencyReclaim, s.heldMessage()))
-	return wait{until: s.next(returnsAt, record.MachineGoneAt.Add(holdCopyDelay))}, r.copyHold(ctx, s)
+	return wait{until: s.next(returnsAt, reclaimed.MachineGoneAt.Add(holdCopyDelay))}, r.copyHold(ctx, s)
 }
 
 // release ends the hold, and enables the schedule if a controller disabled it for this reclaim. That
@@ -56,8 +56,8 @@ func (r *Reconciler) release(ctx context.Context, s *scope) error {
 			return err
 		}
 	}
-	record := s.sm.Status.Reclaim
-	record.ReleasedAt, record.ReturnsAt = new(microtime(s.now)), nil
+	reclaimed := s.sm.Status.Reclaim
+	reclaimed.ReleasedAt, reclaimed.ReturnsAt = new(microtime(s.now)), nil
 	s.set(v1alpha1.ConditionReclaimed, no(v1alpha1.ReasonReleased, "The machine follows its schedule again"))
 	return nil
 }
@@ -68,9 +68,9 @@ func (s *scope) restoreHold() {
 	if s.sm.Status.Reclaim != nil || text == "" {
 		return
 	}
-	record := &v1alpha1.ReclaimStatus{}
-	if json.Unmarshal([]byte(text), record) == nil && record.ID != "" && record.Complete() {
-		s.sm.Status.Reclaim = record
+	reclaimed := &v1alpha1.ReclaimStatus{}
+	if json.Unmarshal([]byte(text), reclaimed) == nil && reclaimed.ID != "" && reclaimed.Complete() {
+		s.sm.Status.Reclaim = reclaimed
 	}
 }
 
@@ -125,16 +125,16 @@ func (s *scope) releasedByUser() bool {
 // records the id of the reclaim and fails if the object has changed. Otherwise a delayed replica
 // could overwrite a later change by an administrator.
 func (r *Reconciler) disableSchedule(ctx context.Context, s *scope) error {
-	record := s.sm.Status.Reclaim
+	reclaimed := s.sm.Status.Reclaim
 	if !s.sm.ScheduleDisabledByReclaim() {
 		err := r.annotate(ctx, s, "setting "+s.sm.Spec.EnabledField()+" to false after a reclaim",
-			map[string]any{v1alpha1.ScheduleDisabledForAnnotation: record.ID}, s.sm.Spec.EnabledPatch(false))
+			map[string]any{v1alpha1.ScheduleDisabledForAnnotation: reclaimed.ID}, s.sm.Spec.EnabledPatch(false))
 		if err != nil {
 			return err
 		}
 	}
-	if record.ScheduleDisabledAt == nil {
-		record.ScheduleDisabledAt, record.ScheduleDisabledGeneration = new(microtime(s.now)), s.sm.Generation
+	if reclaimed.ScheduleDisabledAt == nil {
+		reclaimed.ScheduleDisabledAt, reclaimed.ScheduleDisabledGeneration = new(microtime(s.now)), s.sm.Generation
 	}
 	return nil
 }
@@ -142,27 +142,27 @@ func (r *Reconciler) disableSchedule(ctx context.Context, s *scope) error {
 // heldMessage returns the message for the owner: why the machine was removed, and when or how it
 // returns.
 func (s *scope) heldMessage() string {
-	record := s.sm.Status.Reclaim
-	program := reclaim.MatchedProgram(record.Reason)
+	reclaimed := s.sm.Status.Reclaim
+	program := reclaim.MatchedProgram(reclaimed.Reason)
 	message := "Reclaimed: " + program + " was started on the host. "
 	switch {
-	case record.Reason == "":
+	case reclaimed.Reason == "":
 		message = "Reclaimed by its owner. "
 	case program == "":
-		message = "Reclaimed by its owner (" + record.Reason + "). "
+		message = "Reclaimed by its owner (" + reclaimed.Reason + "). "
 	}
-	if !s.sm.Spec.Returns() || record.ReturnsAt == nil {
+	if !s.sm.Spec.Returns() || reclaimed.ReturnsAt == nil {
 		return message + s.releaseCommand()
 	}
 	if s.faultReason() == v1alpha1.ReasonInvalidSchedule {
 		return message + "Its schedule is invalid"
 	}
 	ref := s.sm.Spec.Schedule
-	switch at, open := s.schedule.FirstActive(record.ReturnsAt.Time); {
+	switch at, open := s.schedule.FirstActive(reclaimed.ReturnsAt.Time); {
 	case !s.sm.Spec.IsEnabled() && !s.sm.ScheduleDisabledByReclaim(), !open && !ref.IsReference():
 		return message + "Its schedule does not open again"
 	case !open:
-		message += "Rejoins when " + ref.Kind + " " + ref.Name + " is active, at the earliest " + s.clock(record.ReturnsAt.Time)
+		message += "Rejoins when " + ref.Kind + " " + ref.Name + " is active, at the earliest " + s.clock(reclaimed.ReturnsAt.Time)
 	default:
 		message += "Rejoins " + s.clock(at)
 	}

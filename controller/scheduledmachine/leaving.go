@@ -44,15 +44,15 @@ func (s *scope) expeditedFrom() time.Time {
 // shutdown. After a pause of the Cluster the timeouts start again. Otherwise they would be over,
 // and the pods would be deleted without a drain.
 func (s *scope) beginShutdown() {
-	record, now := s.sm.Status.Shutdown, microtime(s.now)
-	if record == nil || record.MachineUID != s.machine.GetUID() {
+	shutdown, now := s.sm.Status.Shutdown, microtime(s.now)
+	if shutdown == nil || shutdown.MachineUID != s.machine.GetUID() {
 		s.sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: s.machine.GetUID(), StartedAt: now}
 		return
 	}
 	if s.condition(v1alpha1.ConditionShuttingDown).reason == v1alpha1.ReasonPaused {
-		record.StartedAt, record.DrainStartedAt, record.DrainedAt = now, nil, nil
+		shutdown.StartedAt, shutdown.DrainStartedAt, shutdown.DrainedAt = now, nil, nil
 	}
-	for _, at := range []*metav1.MicroTime{&record.StartedAt, record.DrainStartedAt, record.DrainedAt} {
+	for _, at := range []*metav1.MicroTime{&shutdown.StartedAt, shutdown.DrainStartedAt, shutdown.DrainedAt} {
 		if now.Before(at) {
 			*at = now
 		}

@@ -30,7 +30,7 @@ func (s *scope) facts() facts {
 	if s.node != nil {
 		f.outOfService = s.node.OutOfService
 		if s.node.Silent {
-			f.silentFor = s.now.Sub(s.node.Since)
+			f.kubeletSilentFor = s.now.Sub(s.node.Since)
 		}
 	}
 	return f

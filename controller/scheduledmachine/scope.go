@@ -89,7 +89,7 @@ func (s *scope) reached(t time.Time) bool { return !t.IsZero() && !s.now.Before(
 // next returns the earliest of the times that are in the future, or the zero time.
 func (s *scope) next(times ...time.Time) (first time.Time) {
 	for _, t := range times {
-		if t.After(s.now) && (first.IsZero() || t.Before(first)) {
+		if sooner := first.IsZero() || t.Before(first); sooner && t.After(s.now) {
 			first = t
 		}
 	}

@@ -59,7 +59,7 @@ type facts struct {
 	clusterDeleted, machine, machineDeleted, joined bool
 	// Of its Node:
 	ready, outOfService bool
-	silentFor           time.Duration
+	kubeletSilentFor    time.Duration
 }
 
 // decide returns the state. The first case that applies wins.
@@ -82,7 +82,7 @@ func decide(f facts) state {
 		return lent
 	case !f.joined:
 		return joining
-	case f.outOfService, f.silentFor >= repair.SilenceTimeout:
+	case f.outOfService, f.kubeletSilentFor >= repair.SilenceTimeout:
 		return silent
 	}
 	return unready

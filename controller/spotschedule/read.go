@@ -13,6 +13,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -81,7 +82,7 @@ func Resolve(ctx context.Context, from client.Reader, sm *v1alpha1.ScheduledMach
 		return r.unresolved(v1alpha1.ReasonProviderForbidden, "may not be read; grant get, list and watch on the group "+Group), nil
 	case err != nil:
 		return r.afterError(sm.Status.SpotSchedule), fmt.Errorf("reading %s: %w", r.name, err)
-	case ref.APIVersion == Group+"/v1alpha1" && (ref.Kind == "TimeBasedSpotSchedule" || ref.Kind == "CapitalMarketsSchedule"):
+	case ref.APIVersion == Group+"/v1alpha1" && slices.Contains([]string{"TimeBasedSpotSchedule", "CapitalMarketsSchedule"}, ref.Kind):
 		return r.fromSpec(provider), nil
 	}
 	return r.fromStatus(provider), nil
