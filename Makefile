@@ -81,6 +81,10 @@ demo: controlplane ## Lend a machine to a cluster, start `java` on it, and measu
 	hack/quick.sh go build -ldflags='-s -w' -o bin/demo ./demo
 	@exec hack/quick.sh env -u GOGC bin/demo
 
+.PHONY: readme
+readme: ## Run the demo, and write its output, its timing and its picture into the README (an idle machine)
+	@hack/readme.sh
+
 .PHONY: controlplane
 controlplane: ## Download or build etcd, kube-apiserver, kubectl and the CAPI core manager into the user's cache
 	tools/controlplane/build.sh

@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +19,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
 func fieldObjects() []string { return []string{"basic.yaml", "weekend-cron.yaml", "tainted.yaml"} }
@@ -35,6 +39,19 @@ func (s server) acceptsTheSample(t *testing.T) {
 	u := fromPath(t, "deploy", "samples", "scheduledmachine.yaml")
 	u.SetNamespace("default") // the only one there is
 	s.create(t, u)
+}
+
+// The first YAML block of these pages is a complete object, which users copy.
+func (s server) acceptsTheDocumentedObjects(t *testing.T) {
+	for _, page := range []string{"README.md", "docs/start/scheduledmachine.md"} {
+		text, err := os.ReadFile(filepath.Join(controlplane.Root(), page))
+		require.NoError(t, err)
+		_, block, _ := strings.Cut(string(text), "```yaml\n")
+		block, _, _ = strings.Cut(block, "```")
+		u := fromYAML(t, block)
+		u.SetNamespace("default")
+		require.NoError(t, s.client.Create(t.Context(), u, client.DryRunAll, client.FieldValidation("Strict")), page)
+	}
 }
 
 func (s server) fillsDefaults(t *testing.T) {

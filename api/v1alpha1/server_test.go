@@ -23,11 +23,12 @@ type server struct {
 	config *rest.Config
 }
 
-// TestCRD_OnAPIServer starts one server forevery test that needs one: only the server knows what a CRD lets through.
+// TestCRD_OnAPIServer starts one server for every test that needs one: only the server knows what a CRD lets through.
 func TestCRD_OnAPIServer(t *testing.T) {
 	s := start(t)
 	t.Run("field objects are accepted", s.acceptsFieldObjects)
 	t.Run("the sample is accepted", s.acceptsTheSample)
+	t.Run("the documented objects are accepted", s.acceptsTheDocumentedObjects)
 	t.Run("good values are accepted", s.acceptsGoodValues)
 	t.Run("bad values are refused", s.refusesBadValues)
 	t.Run("clusterName cannot be changed", s.refusesAnotherCluster)
