@@ -1,5 +1,5 @@
 // Package guard signals 5spot-guard.service, which a join has installed on the host. On a signal it
-// ends the cluster's pods and cleans the host, without the controller or the network.
+// ends the cluster's pods, without k0smotron, the controller or the network.
 package guard
 
 import (
@@ -20,6 +20,9 @@ import (
 const (
 	// pipePath is the named pipe that guard.sh reads. Each line is a signal, and has its reason.
 	pipePath = "/var/lib/5spot-host/reclaim"
+	// deletedPath is a named pipe for the UIDs of deleted Nodes. It does not exist on hosts with
+	// clean-up commands of the user, and on those that have joined with 1.3.0 or earlier.
+	deletedPath = "/var/lib/5spot-host/node-deleted"
 	// vetoPath is in the RuntimeDirectory of the agent's unit. It is a file because the command
 	// reclaim and a restarted agent need it when the Node cannot be read.
 	vetoPath = "/run/5spot-reclaim-agent/veto"
@@ -27,7 +30,7 @@ const (
 	restartTimeout = 40 * time.Second
 )
 
-// ErrNoGuard means that the host has no guard, or one of a version that takes no signals.
+// ErrNoGuard means that the host has no guard, or one that does not take the signal.
 var ErrNoGuard = errors.New("this host has no guard that takes signals")
 
 // Guard is the guard of the host with this root directory.
@@ -36,7 +39,7 @@ type Guard struct{ Root string }
 // Signal has the guard remove the cluster from the host. It waits for a guard that is restarting.
 func (g Guard) Signal(ctx context.Context, reason string) error {
 	err := wait.PollUntilContextTimeout(ctx, time.Second, restartTimeout, true, func(context.Context) (bool, error) {
-		err := g.write(reclaim.CleanReason(reason) + "\n")
+		err := g.write(pipePath, reclaim.CleanReason(reason))
 		if errors.Is(err, syscall.ENXIO) { // the pipe has no reader
 			return false, nil
 		}
@@ -51,12 +54,22 @@ func (g Guard) Signal(ctx context.Context, reason string) error {
 	return nil
 }
 
-func (g Guard) write(line string) error {
-	pipe, err := os.OpenFile(filepath.Join(g.Root, pipePath), os.O_WRONLY|syscall.O_NONBLOCK, 0)
+// NodeDeleted has the guard end the pods, if uid is that of its Node. It never waits: k0smotron's
+// clean-up ends them, too, and stops the guard.
+func (g Guard) NodeDeleted(uid string) error {
+	err := g.write(deletedPath, uid)
+	if errors.Is(err, fs.ErrNotExist) {
+		return ErrNoGuard
+	}
+	return err
+}
+
+func (g Guard) write(path, line string) error {
+	pipe, err := os.OpenFile(filepath.Join(g.Root, path), os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
 	}
-	_, err = pipe.WriteString(line)
+	_, err = pipe.WriteString(line + "\n")
 	return errors.Join(err, pipe.Close())
 }
 

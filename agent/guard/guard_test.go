@@ -43,6 +43,28 @@ func TestSignal_WaitsForAGuardThatRestarts(t *testing.T) {
 	})
 }
 
+// The guard of 1.3.0 would also stop k0s before clean-up commands of the user.
+func TestNodeDeleted_ReachesOnlyAGuardWithItsPipe(t *testing.T) {
+	g := withDirectoryOf(t, pipePath)
+	listen := func(path string) (read func() string) {
+		require.NoError(t, syscall.Mkfifo(g.Root+path, 0o600))
+		pipe, err := os.OpenFile(g.Root+path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+		require.NoError(t, err)
+		t.Cleanup(func() { pipe.Close() })
+		return func() string {
+			text, err := io.ReadAll(pipe)
+			require.NoError(t, err)
+			return string(text)
+		}
+	}
+	requests := listen(pipePath)
+	require.ErrorIs(t, g.NodeDeleted("uid-1"), ErrNoGuard)
+	deletions := listen(deletedPath)
+	require.NoError(t, g.NodeDeleted("uid-2"))
+	require.Equal(t, "uid-2\n", deletions())
+	require.Empty(t, requests())
+}
+
 func TestVeto_IsStoredUntilItIsLifted(t *testing.T) {
 	g := withDirectoryOf(t, vetoPath)
 	for _, veto := range []bool{false, true, true, false} {

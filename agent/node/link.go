@@ -143,7 +143,7 @@ func (l *Link) take(ctx context.Context, client *Client, event watch.Event) erro
 // see publishes the Node that was read; nil means that it does not exist.
 func (l *Link) see(ctx context.Context, client *Client, n *Node) error {
 	if n == nil {
-		l.publish(View{Standing: Gone, Node: Node{Name: client.name}, Detail: "there is no Node " + client.name})
+		l.publish(View{Standing: Gone, Node: Node{Name: client.name}, Deleted: l.last.Node, Detail: "there is no Node " + client.name})
 		return nil
 	}
 	foreign, err := l.foreign(ctx, client, n.UID)

@@ -51,7 +51,9 @@ func followsTheNode(t *testing.T, c *cluster) {
 	require.Equal(t, string(n.UID), first.Node.UID)
 
 	require.NoError(t, c.admin.Delete(t.Context(), n))
-	require.Empty(t, await(t, l, Gone).Node.UID)
+	gone := await(t, l, Gone)
+	require.Empty(t, gone.Node.UID)
+	require.NotEmpty(t, gone.Deleted.UID)
 	h.register()
 	require.NotEqual(t, first.Node.UID, await(t, l, Present).Node.UID)
 }

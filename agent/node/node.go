@@ -59,6 +59,8 @@ type View struct {
 	Standing Standing
 	// Node is empty until the Node was read, and while it is Gone or Foreign.
 	Node Node
+	// Deleted is the last state of the Node if that has just become Gone.
+	Deleted Node
 	// Detail is why the Standing is not Present.
 	Detail string
 }

@@ -21,12 +21,28 @@ const (
 // Guard removes the cluster from the host without the controller. See package guard.
 type Guard interface {
 	Signal(ctx context.Context, reason string) error
+	NodeDeleted(uid string) error
 	Vetoed() bool
 	SetVeto(veto bool) error
 }
 
+// reportDeletion has the guard end the pods of a Node that was deleted after a request. The
+// controller deletes it only when Jobs and volumes are ready for that.
+func (r *Reclaimer) reportDeletion(deleted node.Node) {
+	_, stored := reclaim.RequestFrom(deleted.Annotations, r.opts.Clock.Now())
+	requested := stored || r.pending != nil
+	if deleted.UID == "" || !requested {
+		return
+	}
+	if err := r.opts.Guard.NodeDeleted(deleted.UID); err != nil {
+		r.opts.Log.Info("the Node is deleted, and the clean-up of the host ends its pods", "guard", err)
+		return
+	}
+	r.opts.Log.Info("the Node is deleted, so the guard ends its pods")
+}
+
 // escalate runs one timer for as long as a request is open, stored or not. The deletion of the Node
-// ends it: the controller has acted then, and the clean-up may consist of the user's own commands.
+// ends it, because the controller has acted then.
 func (r *Reclaimer) escalate(ctx context.Context) {
 	r.updateVeto()
 	request, open := reclaim.RequestFrom(r.view.Node.Annotations, r.opts.Clock.Now())

@@ -20,6 +20,7 @@ import (
 type fakeGuard struct {
 	mu      sync.Mutex
 	signals []time.Time
+	deleted []string
 	err     error
 	veto    atomic.Bool
 }
@@ -31,6 +32,13 @@ func (g *fakeGuard) Signal(context.Context, string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.signals = append(g.signals, time.Now())
+	return g.err
+}
+
+func (g *fakeGuard) NodeDeleted(uid string) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.deleted = append(g.deleted, uid)
 	return g.err
 }
 
@@ -85,6 +93,26 @@ func TestEscalation_FollowsTheRequest(t *testing.T) {
 				test.afterFourSeconds(a)
 				require.Equal(t, test.signals, a.guard.secondsAfter(matched))
 			})
+		})
+	}
+}
+
+func TestDeletion_IsReportedOnlyAfterARequest(t *testing.T) {
+	for name, test := range map[string]struct {
+		before  func(*agent)
+		deleted []string
+	}{
+		"no request":                   {func(*agent) {}, nil},
+		"stored":                       {func(a *agent) { a.run("java"); a.await(Requested) }, []string{"uid-1"}},
+		"the answer is outstanding":    {func(a *agent) { a.loseAPIServer(); a.run("java") }, []string{"uid-1"}},
+		"by hand, in the deleted Node": {func(a *agent) { a.edit(func(n *node.Node) { n.Annotations = byHand.Annotations() }) }, []string{"uid-1"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := armed(t)
+			test.before(a)
+			a.see(node.Gone)
+			synctest.Wait()
+			require.Equal(t, test.deleted, a.guard.deleted, name)
 		})
 	}
 }

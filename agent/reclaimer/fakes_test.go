@@ -272,11 +272,14 @@ func armed(t *testing.T, change ...func(*agent)) *agent {
 // see delivers the current Node with that standing.
 func (a *agent) see(s node.Standing) {
 	n, _ := a.Get(a.t.Context())
+	v := node.View{Standing: s, Node: n, Detail: "detail"}
 	switch s {
-	case node.Gone, node.Foreign:
-		n = node.Node{Name: n.Name}
+	case node.Gone:
+		v.Node, v.Deleted = node.Node{Name: n.Name}, n
+	case node.Foreign:
+		v.Node = node.Node{Name: n.Name}
 	}
-	a.views <- node.View{Standing: s, Node: n, Detail: "detail"}
+	a.views <- v
 }
 
 // run delivers a matching process.

@@ -1,6 +1,6 @@
 // Package reclaimer is the agent's control loop. It derives a state from the configuration, the
 // matching processes and this machine's Node, and stores the first match as a request on that Node.
-// If the controller does not act on a request, it signals the host's guard.
+// It signals the host's guard when the controller has deleted the Node, or does not act.
 package reclaimer
 
 import (
@@ -237,6 +237,7 @@ func (r *Reclaimer) onMatch(m watch.Match) {
 // onView handles a change of the Node, unless a write of the agent has already returned a newer
 // one.
 func (r *Reclaimer) onView(v node.View) {
+	r.reportDeletion(v.Deleted)
 	if v.Standing != r.view.Standing {
 		r.reportStanding(v)
 		r.requests.reset()

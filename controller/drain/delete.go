@@ -29,23 +29,49 @@ const markWaitLimit = 250 * time.Millisecond
 // DeletePods deletes pods in parallel. It does not evict them, so PodDisruptionBudgets do not
 // apply. An error on one pod does not stop the others.
 func DeletePods(ctx context.Context, connection *childcluster.Connection, pods []metav1.PartialObjectMetadata, grace int64, why Disruption) error {
-	errs := make([]error, len(pods))
+	return PrepareDeletion(ctx, connection, pods, grace, why).Run(ctx)
+}
+
+// Deletion is DeletePods in two steps, for a caller that acts between them.
+type Deletion struct {
+	// Marked is closed when the API server has answered for each pod that needs DisruptionTarget.
+	Marked <-chan struct{}
+
+	connection *childcluster.Connection
+	pods       []metav1.PartialObjectMetadata
+	grace      int64
+	deadline   time.Time
+}
+
+// PrepareDeletion begins to set the condition DisruptionTarget. The caller has to call Run.
+func PrepareDeletion(ctx context.Context, connection *childcluster.Connection, pods []metav1.PartialObjectMetadata, grace int64, why Disruption) Deletion {
+	marked := make(chan struct{})
+	go func() {
+		defer close(marked)
+		why.markAll(ctx, connection, pods, grace == NoGrace)
+	}()
+	return Deletion{Marked: marked, connection: connection, pods: pods, grace: grace, deadline: time.Now().Add(markWaitLimit)}
+}
+
+// Run deletes the pods, and returns when all requests have ended.
+func (d Deletion) Run(ctx context.Context) error {
+	waiting, cancel := context.WithDeadline(ctx, d.deadline)
+	defer cancel()
+	errs := make([]error, len(d.pods))
 	var group sync.WaitGroup
-	for i := range pods {
-		pod := &pods[i]
+	for i := range d.pods {
 		group.Go(func() {
-			if ReadsDisruption(pod) {
-				waiting, marked := context.WithTimeout(ctx, markWaitLimit)
-				group.Go(func() {
-					defer marked()
-					why.mark(ctx, connection, pod, grace == NoGrace)
-				})
-				<-waiting.Done()
+			if readsDisruption(&d.pods[i]) {
+				select {
+				case <-d.Marked:
+				case <-waiting.Done():
+				}
 			}
-			errs[i] = deletePod(ctx, connection, pod, grace)
+			errs[i] = deletePod(ctx, d.connection, &d.pods[i], d.grace)
 		})
 	}
 	group.Wait()
+	<-d.Marked
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("deleting pods: %w", firstFew(err))
 	}
@@ -68,7 +94,8 @@ func deletePod(ctx context.Context, connection *childcluster.Connection, pod *me
 // its own grace period, which may be hours.
 func IsEnding(pod *metav1.PartialObjectMetadata) bool {
 	grace := pod.DeletionGracePeriodSeconds
-	return pod.DeletionTimestamp != nil && (grace == nil || *grace <= ShortGrace)
+	short := grace == nil || *grace <= ShortGrace
+	return pod.DeletionTimestamp != nil && short
 }
 
 // firstFew shortens a joined error, so that a log line does not repeat the same error a hundred

@@ -35,14 +35,25 @@ const (
 // markTimeout limits the requests for the condition of one pod.
 const markTimeout = 3 * time.Second
 
-// ReadsDisruption reports whether a controller may read how the pod ended. Queueing systems track
+// readsDisruption reports whether a controller may read how the pod ended. Queueing systems track
 // pods without an owner by a finalizer.
-func ReadsDisruption(pod *metav1.PartialObjectMetadata) bool {
+func readsDisruption(pod *metav1.PartialObjectMetadata) bool {
 	owner := metav1.GetControllerOfNoCopy(pod)
 	if owner == nil {
 		return len(pod.Finalizers) > 0
 	}
 	return owner.Kind != "ReplicaSet" && owner.Kind != "StatefulSet" && owner.Kind != "ReplicationController"
+}
+
+// markAll marks, in parallel, the pods whose controller may read the condition.
+func (d Disruption) markAll(ctx context.Context, connection *childcluster.Connection, pods []metav1.PartialObjectMetadata, final bool) {
+	var group sync.WaitGroup
+	for i := range pods {
+		if readsDisruption(&pods[i]) {
+			group.Go(func() { d.mark(ctx, connection, &pods[i], final) })
+		}
+	}
+	group.Wait()
 }
 
 // mark sets the condition. With final, no kubelet will report the end of the pod. An error is only
@@ -85,13 +96,7 @@ func (d Disruption) patch(ctx context.Context, c client.Client, pod *metav1.Part
 // host kills them.
 func MarkRemaining(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node) error {
 	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
-	var group sync.WaitGroup
-	for i := range pods {
-		if ReadsDisruption(&pods[i]) {
-			group.Go(func() { ScheduleEnded.mark(ctx, connection, &pods[i], false) })
-		}
-	}
-	group.Wait()
+	ScheduleEnded.markAll(ctx, connection, pods, false)
 	return err
 }
 

@@ -2,8 +2,8 @@
 // PodDisruptionBudgets apply. It does not block: each pass requests the outstanding evictions and
 // returns the remaining pods.
 //
-// It also ends pods without a drain: DeletePods for emergencies, TakeOutOfService for hosts that
-// are silent.
+// It also ends pods without a drain: DeletePods for emergencies, TakeOutOfService for Nodes whose
+// kubelet has stopped reporting.
 //
 // The caller decides when a Node is drained and for how long.
 package drain

@@ -69,8 +69,11 @@ func reason(err error) string {
 	return reclaim.CleanReason(err.Error())
 }
 
-func (l Left) waitedFor(silent bool) Left {
-	return slices.DeleteFunc(l, func(p Pod) bool { return p.state == gone || silent && p.state == leaving })
+func (l Left) waitedFor(kubeletSilent bool) Left {
+	return slices.DeleteFunc(l, func(p Pod) bool {
+		cannotEnd := kubeletSilent && p.state == leaving
+		return p.state == gone || cannotEnd
+	})
 }
 
 // Intervals between two passes: while pods terminate, and after a rejected eviction, as in kubectl.

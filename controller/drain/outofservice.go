@@ -12,7 +12,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
-// TakeOutOfService cordons a silent Node, and applies the taint
+// TakeOutOfService cordons a Node whose kubelet is silent, and applies the taint
 // node.kubernetes.io/out-of-service. Kubernetes then releases its pods and detaches its volumes at
 // once, and no pod starts at the next boot.
 //

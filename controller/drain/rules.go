@@ -75,8 +75,8 @@ type candidate struct {
 }
 
 // selectPods returns the pods to evict now, and the other pods to wait for.
-func selectPods(pods []metav1.PartialObjectMetadata, namespaces map[string]labels.Set, rules []Rule, silent bool) (evict []*metav1.PartialObjectMetadata, waiting Left) {
-	candidates, first := candidatesOf(pods, namespaces, rules, silent)
+func selectPods(pods []metav1.PartialObjectMetadata, namespaces map[string]labels.Set, rules []Rule, kubeletSilent bool) (evict []*metav1.PartialObjectMetadata, waiting Left) {
+	candidates, first := candidatesOf(pods, namespaces, rules, kubeletSilent)
 	for _, c := range candidates {
 		name := types.NamespacedName{Namespace: c.pod.Namespace, Name: c.pod.Name}
 		switch {
@@ -95,12 +95,13 @@ func selectPods(pods []metav1.PartialObjectMetadata, namespaces map[string]label
 
 // candidatesOf returns the pods that the drain has to handle, and their lowest order. It leaves out
 // pods whose containers have ended and, if the kubelet is silent, terminating pods.
-func candidatesOf(pods []metav1.PartialObjectMetadata, namespaces map[string]labels.Set, rules []Rule, silent bool) (all []candidate, first int32) {
+func candidatesOf(pods []metav1.PartialObjectMetadata, namespaces map[string]labels.Set, rules []Rule, kubeletSilent bool) (all []candidate, first int32) {
 	first = math.MaxInt32
 	for i := range pods {
 		pod := &pods[i]
 		behavior, order := behaviorOf(pod.Labels, namespaces[pod.Namespace], rules)
-		if behavior == Skip || childcluster.PodDead(pod) || silent && pod.DeletionTimestamp != nil {
+		cannotEnd := kubeletSilent && pod.DeletionTimestamp != nil
+		if behavior == Skip || childcluster.PodDead(pod) || cannotEnd {
 			continue
 		}
 		all = append(all, candidate{pod: pod, behavior: behavior, order: order})

@@ -76,7 +76,9 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, er
 
 // checkHost probes the host, unless its request or its kubelet proves that it is up.
 func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *childcluster.Node) (hostprobe.Verdict, error) {
-	if s.reclaim != nil && (r.within(s.reclaim.RequestedAt, freshRequest) || node != nil && !node.Silent) {
+	kubeletReports := node != nil && !node.Silent
+	provenUp := func() bool { return kubeletReports || r.within(s.reclaim.RequestedAt, freshRequest) }
+	if s.reclaim != nil && provenUp() {
 		return hostprobe.Verdict{}, nil
 	}
 	machine, err := r.ownMachine(ctx, s.sm)
@@ -110,7 +112,8 @@ func (r *Reconciler) awaitVolumes(ctx context.Context, s *scope) (time.Duration,
 	} else if s.steps.PodsDeletedAt == nil {
 		return 0, nil
 	}
-	if s.known.usesVolumes && (r.within(s.steps.ObservedAt, volumeTimeout) || r.within(s.known.hostBackAt, volumeTimeout)) {
+	mayStillUnmount := r.within(s.steps.ObservedAt, volumeTimeout) || r.within(s.known.hostBackAt, volumeTimeout)
+	if s.known.usesVolumes && mayStillUnmount {
 		return pollInterval, nil
 	}
 	return 0, nil
@@ -126,7 +129,10 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 	}
 	kubelet, err := version.ParseGeneric(node.KubeletVersion)
 	stalls := err == nil && kubelet.LessThan(version.MajorMinor(1, 37))
-	if stalls && !r.hostKillsPods(ctx, s) && (s.cleared() != nil || s.podsAlive > 0) {
+	if !stalls || r.hostKillsPods(ctx, s) {
+		return 0, nil
+	}
+	if s.cleared() != nil || s.podsAlive > 0 {
 		return pollInterval, nil
 	}
 	return 0, nil
@@ -173,7 +179,7 @@ func (r *Reconciler) awaitMachine(ctx context.Context, s *scope) (time.Duration,
 		return machinePollInterval, nil // the cache lags behind the DELETE
 	}
 	if waiting := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionShuttingDown); waiting != nil && waiting.Reason == v1alpha1.ReasonPaused {
-		r.releaseHost(ctx, s, machine) // Cluster API may not notice the end of the pause before its next resync, up to ten minutes later
+		r.releaseHost(ctx, s, machine) // Cluster API may not notice that the Cluster is resumed before its next resync, up to ten minutes later
 	}
 	cluster, err := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
 	if err != nil {

@@ -1,15 +1,18 @@
 // Package emergency removes a machine from its child cluster without drain, because its owner needs
 // it now or because spec.killSwitch is true.
 //
-//	Node cordoned, pods deleted ─┐ (in parallel)
-//	record stored ───────────────┴→ Node deleted, Machine deleted → event → Machine gone → final status
+//	Node cordoned, pods marked ─┐ (in parallel)
+//	status.reclaim stored ──────┴→ Node, Machine and pods deleted → event → Machine gone → final status
+//
+// The guard on the host kills the pods when the Node is gone. k0smotron's clean-up does that for
+// the kill switch, and on hosts with an earlier agent or guard, or with the shell tool.
 //
 // removal.go has the urgent part, and await.go the steps that wait. Package orphan handles Nodes
 // that have no Machine.
 //
-// The record, status.reclaim or status.termination, is stored before the Node or Machine is
-// deleted. After a restart, a conflict or a lost watch event the removal continues from it. Every
-// step can be repeated: deletes carry the UID from the record.
+// The removal record, status.reclaim or status.termination, is stored before the Node or Machine
+// is deleted. After a restart, a conflict or a lost watch event the removal continues from it.
+// Every step can be repeated: deletes carry the UID from that record.
 //
 // During a removal, only this package writes the status of the ScheduledMachine. The times of the
 // steps stay in memory until the final status, so a crash may lose a time but no step.

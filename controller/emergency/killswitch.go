@@ -14,8 +14,8 @@ import (
 	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
-// beginTermination reports whether the kill switch has a Machine to remove, and prepares its
-// record.
+// beginTermination reports whether the kill switch has a Machine to remove, and prepares
+// status.termination.
 func (r *Reconciler) beginTermination(ctx context.Context, s *scope) (bool, error) {
 	machine, err := r.ownMachine(ctx, s.sm)
 	if err != nil || machine == nil {

@@ -37,7 +37,7 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 
 // deleteObjects deletes the Machine and then its infrastructure object, because Cluster API takes
 // up to a second to delete the latter. machine is nil if it does not exist or does not belong to
-// the ScheduledMachine, since a record can be forged.
+// the ScheduledMachine, since its status can be forged.
 func (r *Reconciler) deleteObjects(ctx context.Context, s *scope, machine *unstructured.Unstructured) error {
 	if machine == nil {
 		s.steps.MachineDeletedAt = r.doneAt(s, true)

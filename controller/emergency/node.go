@@ -2,21 +2,11 @@ package emergency
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"sync"
-	"time"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-)
-
-// A slow management cluster can delay the deletes of pods by headStartDelay for each removal that
-// has not reached its deletes, and by headStartLimit in all.
-const (
-	headStartDelay = 250 * time.Millisecond
-	headStartLimit = 2 * time.Second
 )
 
 // onChild reports whether there is a Node to remove and a connection to its cluster. If the cluster
@@ -37,40 +27,6 @@ func (r *Reconciler) handleNewNode(ctx context.Context, s *scope) {
 		return // with useSystemHostname, another Machine can have a host with that name
 	}
 	s.steps.NodeUID, s.steps.CordonedAt, s.steps.NodeDeletedAt, s.steps.PodsGoneAt = node.UID, nil, nil, nil
-}
-
-// startClearing cordons the Node, unless it is deleted, and deletes its pods, even if the cordon
-// fails. The returned function waits for both and can be called more than once.
-//
-// If the host's clean-up kills the pods, their deletes would only slow down the requests that start
-// it. They are then postponed until the function is called, at most for headStartLimit. During
-// concurrent removals the cordon is postponed too, because it needs no write once the Node is deleted.
-func (r *Reconciler) startClearing(ctx context.Context, s *scope) (wait func() error) {
-	if !s.onChild() {
-		return func() error { return nil }
-	}
-	removals := r.deleting.Load()
-	headStart, end := context.WithTimeout(ctx, min(time.Duration(removals)*headStartDelay, headStartLimit))
-	if s.recorded || s.node(ctx).UsesVolumes() || !r.hostKillsPods(ctx, s) {
-		end()
-	}
-	var group sync.WaitGroup
-	var cordonErr, podErr error
-	nodeDeleted := s.steps.NodeDeletedAt != nil
-	if !nodeDeleted {
-		group.Go(func() {
-			if removals > 1 {
-				<-headStart.Done()
-			}
-			cordonErr = r.cordon(ctx, s)
-		})
-	}
-	group.Go(func() { podErr = r.deletePods(ctx, s, nodeDeleted, headStart.Done()) })
-	return func() error {
-		end()
-		group.Wait()
-		return errors.Join(cordonErr, podErr)
-	}
 }
 
 // cordon cordons the Node once.
@@ -104,10 +60,12 @@ func (s *scope) node(ctx context.Context) *childcluster.Node {
 	return nil
 }
 
+// deleteNode waits for the conditions of the pods, because the guard kills them when the Node is gone.
 func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 	if !s.onChild() || s.steps.NodeDeletedAt != nil {
 		return nil
 	}
+	<-s.marked
 	gone := s.node(ctx) == nil
 	if err := s.child.DeleteNode(ctx, s.steps.NodeName, s.steps.NodeUID); err != nil {
 		return err

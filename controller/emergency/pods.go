@@ -2,7 +2,6 @@ package emergency
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,7 +16,7 @@ const forceDelay = 10 * time.Second
 
 // deletePods deletes the Node's pods in parallel, including those bound to it since the last call.
 // Until the Node is deleted, the scheduler can bind further pods to it.
-func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool, headStart <-chan struct{}) error {
+func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool, beforeDeletes func(marked <-chan struct{})) error {
 	if s.steps.PodsGoneAt != nil {
 		return nil
 	}
@@ -38,11 +37,9 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 			undeleted = append(undeleted, pod)
 		}
 	}
-	// The pod of a Job needs its condition before the host kills it.
-	if !slices.ContainsFunc(undeleted, func(pod metav1.PartialObjectMetadata) bool { return drain.ReadsDisruption(&pod) }) {
-		<-headStart
-	}
-	if err := drain.DeletePods(ctx, s.child, undeleted, drain.ShortGrace, s.disruption()); err != nil {
+	deletion := drain.PrepareDeletion(ctx, s.child, undeleted, drain.ShortGrace, s.disruption())
+	beforeDeletes(deletion.Marked)
+	if err := deletion.Run(ctx); err != nil {
 		return err
 	}
 	s.steps.PodsDeleted += int32(len(undeleted))

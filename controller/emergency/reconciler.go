@@ -130,7 +130,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	return r.remove(ctx, s)
 }
 
-// begin reports whether the machine has to be removed now, and prepares the record.
+// begin reports whether the machine has to be removed now, and prepares the removal record.
 func (r *Reconciler) begin(ctx context.Context, s *scope) (bool, error) {
 	if s.sm.Spec.KillSwitch {
 		return r.beginTermination(ctx, s)

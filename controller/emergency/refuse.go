@@ -57,7 +57,10 @@ func OwnershipFault(sm *v1alpha1.ScheduledMachine) string {
 		return mismatch.Message
 	}
 	ready := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReady)
-	if ready != nil && (ready.Reason == v1alpha1.ReasonNameTaken || ready.Reason == v1alpha1.ReasonOtherName) {
+	if ready == nil {
+		return ""
+	}
+	if ready.Reason == v1alpha1.ReasonNameTaken || ready.Reason == v1alpha1.ReasonOtherName {
 		return ready.Message
 	}
 	return ""

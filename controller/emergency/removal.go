@@ -47,14 +47,14 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 }
 
 // removeUrgently is the part of a removal that the owner waits for. Cordon and pods depend on
-// no other step. Node and Machine wait for the record and, in special cases, for four steps that
+// no other step. Node and Machine wait for the removal record and, in special cases, for four steps that
 // make no request otherwise.
 func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duration, error) {
 	if !s.recorded {
 		r.deleting.Add(1)
 		defer r.deleting.Add(-1)
 	}
-	s.cleared = r.startClearing(ctx, s)
+	r.startClearing(ctx, s)
 	if err := r.storeRecord(ctx, s); err != nil {
 		return 0, errors.Join(err, s.cleared())
 	}
@@ -71,7 +71,9 @@ func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duratio
 
 // yields reports whether the steps after the deletes have to wait for the deletes of other machines.
 func (r *Reconciler) yields(s *scope) bool {
-	deleted := s.steps.MachineDeletedAt != nil && (!s.onChild() || s.steps.NodeDeletedAt != nil && s.steps.PodsDeletedAt != nil)
+	nodeAndPodsDeleted := s.steps.NodeDeletedAt != nil && s.steps.PodsDeletedAt != nil
+	doneOnChild := !s.onChild() || nodeAndPodsDeleted
+	deleted := s.steps.MachineDeletedAt != nil && doneOnChild
 	return deleted && r.deleting.Load() > 0 && r.within(s.steps.ObservedAt, followUpTimeout)
 }
 

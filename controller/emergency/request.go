@@ -25,8 +25,14 @@ type finding struct {
 	unowned bool
 }
 
-// beginReclaim reports whether the Node has a request that must be handled, and prepares its
-// record.
+// isRestored reports whether a held machine has a Machine of its own other than the removed one. That
+// Machine is from a restore, and is removed, too.
+func (f finding) isRestored(held *v1alpha1.ReclaimStatus) bool {
+	return !f.unowned && f.machine.GetUID() != held.MachineUID
+}
+
+// beginReclaim reports whether the Node has a request that must be handled, and prepares
+// status.reclaim.
 func (r *Reconciler) beginReclaim(ctx context.Context, s *scope) (bool, error) {
 	if s.child == nil {
 		return false, nil
@@ -37,8 +43,8 @@ func (r *Reconciler) beginReclaim(ctx context.Context, s *scope) (bool, error) {
 		return false, err
 	case !asked:
 		return false, r.clearRefusal(ctx, s)
-	case s.sm.Status.Reclaim.Holds() && (found.unowned || found.machine.GetUID() == s.sm.Status.Reclaim.MachineUID):
-		return false, nil // any other Machine of a held machine is from a restore, and is removed
+	case s.sm.Status.Reclaim.Holds() && !found.isRestored(s.sm.Status.Reclaim):
+		return false, nil
 	case found.unowned:
 		return false, r.refuse(ctx, s, found, unowned)
 	case len(s.sm.Spec.KillIfCommands) == 0:
@@ -100,7 +106,8 @@ func (r *Reconciler) cachedRequest(ctx context.Context, s *scope) (found finding
 	}
 	found.request, asked = found.node.Request(r.Now())
 	found.unowned = id.Mapped == "" && id.Expected == ""
-	return found, asked && (!found.unowned || OwnershipFault(s.sm) != ""), nil
+	ownershipKnown := !found.unowned || OwnershipFault(s.sm) != ""
+	return found, asked && ownershipKnown, nil
 }
 
 // ownMachine returns the ScheduledMachine's Machine, or nil.
@@ -112,8 +119,8 @@ func (r *Reconciler) ownMachine(ctx context.Context, sm *v1alpha1.ScheduledMachi
 	return machine, nil
 }
 
-// idOf derives the id of a reclaim from the UIDs of the removed objects, so that a lost record gets
-// the same id again.
+// idOf derives the id of a reclaim from the UIDs of the removed objects, so that a lost
+// status.reclaim gets the same id again.
 func idOf(sm *v1alpha1.ScheduledMachine, found finding) string {
 	sum := sha256.Sum256([]byte(string(sm.UID) + "/" + string(found.machine.GetUID()) + "/" + string(found.node.UID)))
 	return hex.EncodeToString(sum[:])[:10]

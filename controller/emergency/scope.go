@@ -23,15 +23,17 @@ type scope struct {
 	// steps has the objects of the removal and the times of its steps; nil if there is no removal.
 	// Until the final status, only steps has these times, not sm.
 	steps *v1alpha1.Removal
-	// reclaim is the record of a removal that the Node requested; nil for the kill switch.
+	// reclaim is status.reclaim of a removal that the Node requested; nil for the kill switch.
 	reclaim *v1alpha1.ReclaimStatus
-	// recorded reports whether the record is stored.
+	// recorded reports whether status.reclaim or status.termination is stored.
 	recorded bool
 	// child is nil if the child cluster is unreachable or must not be changed; childErr is the cause.
 	child    *childcluster.Connection
 	childErr error
 	// known is the state that is kept between reconciles.
 	known *remembered
+	// marked is closed when the pods have the condition DisruptionTarget, or markLimit is over.
+	marked <-chan struct{}
 	// cleared waits until the Node is cordoned and its pods are deleted. After it has returned,
 	// podsAlive is the number of pods whose containers may still run.
 	cleared   func() error
@@ -64,8 +66,8 @@ func (r *Reconciler) scope(ctx context.Context, cached *v1alpha1.ScheduledMachin
 	return s
 }
 
-// checkOwnership disables all changes on the child cluster if a record that this process did not
-// write names a Node of another machine. Otherwise write access to the status of one
+// checkOwnership disables all changes on the child cluster if a removal record that this process
+// did not write names a Node of another machine. Otherwise write access to the status of one
 // ScheduledMachine would be enough to remove any Node.
 func (r *Reconciler) checkOwnership(ctx context.Context, s *scope, stored *v1alpha1.Removal) {
 	if stored.NodeName == "" {

@@ -24,7 +24,7 @@ import (
 // errCalledOff is returned if the ScheduledMachine no longer requires the removal.
 var errCalledOff = errors.New("the removal was cancelled")
 
-// storeRecord stores the record of the removal. The Node and Machine must not be deleted before.
+// storeRecord stores status.reclaim or status.termination. The Node and Machine must not be deleted before.
 func (r *Reconciler) storeRecord(ctx context.Context, s *scope) error {
 	if s.recorded {
 		return nil
@@ -93,7 +93,9 @@ func (r *Reconciler) storeResult(ctx context.Context, s *scope) error {
 // Machine.
 func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Holdup) error {
 	shown := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionShuttingDown)
-	if !holdup.Stuck && shown == nil || shown != nil && shown.Message == holdup.Message {
+	nothingToShow := shown == nil && !holdup.Stuck
+	alreadyShown := shown != nil && shown.Message == holdup.Message
+	if nothingToShow || alreadyShown {
 		return nil
 	}
 	condition := metav1.Condition{
@@ -157,7 +159,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scope, stored *v1alpha
 	return nil
 }
 
-// report records the events of a removal once. machine is nil if it no longer exists.
+// report creates the events of a removal once. machine is nil if it no longer exists.
 func (r *Reconciler) report(ctx context.Context, s *scope, machine *unstructured.Unstructured) error {
 	if s.known.reported {
 		return nil
@@ -184,7 +186,7 @@ func (r *Reconciler) report(ctx context.Context, s *scope, machine *unstructured
 	return nil
 }
 
-// warn creates an event with a fixed name, so that a retry does not record it twice; created is
+// warn creates an event with a fixed name, so that a retry does not create it twice; created is
 // then false. An event recorder would be asynchronous, could drop the event, and would repeat it
 // after a restart.
 func (r *Reconciler) warn(ctx context.Context, sm *v1alpha1.ScheduledMachine, id, reason, note string) (created bool, err error) {

@@ -94,13 +94,18 @@ has_record() { [ "$(recorded machine)" = "$machine" ]; }
 # shellcheck source=/dev/null
 load_record() { . "$record/files.sh" && . "$record/network.sh" && . "$record/units.sh"; }
 
-# begin_restore waits for another clean-up, and marks this one on the disk, so that guard.sh completes
-# it after a power cut. It fails if the other one has left nothing to do.
-begin_restore() {
+# lock_record waits for another clean-up. The calling subshell holds the lock until it ends.
+lock_record() {
   if command -v flock >/dev/null; then
     exec 9<"$record"
     limit 300 flock 9 || exit 1
   fi
+}
+
+# begin_restore marks a clean-up on the disk, so that guard.sh completes it after a power cut. It
+# fails if another one has left nothing to do.
+begin_restore() {
+  lock_record
   has_record || return 1
   touch "$record/leaving"
   if [ -e "$unit" ]; then

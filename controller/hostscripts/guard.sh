@@ -1,7 +1,6 @@
 #!/bin/sh
-# Cleans a lent host that k0smotron does not clean: after a power cut or a change of its address, or
-# when the owner needs it and the controller does not act. An API server that does not answer is no
-# reason by itself.
+# Ends the pods on a signal of the agent, and cleans a lent host that k0smotron does not clean, as
+# after a power cut or a change of its address. An API server that does not answer is no reason.
 # Usage: guard.sh watch|before-k0s [ROOT]. ROOT replaces / in tests.
 # shellcheck source-path=SCRIPTDIR disable=SC2030,SC2031
 here=${0%/*} root=${2-} in_guard=true
@@ -32,14 +31,15 @@ pem() {
   printf '%s\n' "$file"
 }
 
-# get PATH prints the answer of the API server. curl is cheaper than the kubectl in k0s, but optional.
+# get PATH prints the answer of the API server. curl is cheaper than the kubectl in k0s, but the host
+# may lack it, and before 7.86 it ignores the address ranges in NO_PROXY.
 get() {
-  system curl -q --silent --max-time 8 --cacert "$(pem certificate-authority)" --cert "$(pem client-certificate)" \
-    --key "$(pem client-key)" "$(setting server)$1"
-  case $? in
-    60) echo "x509: the certificate of the server is not trusted" ;;
-    127) limit 20 "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" get --raw "$1" 2>&1 ;;
-  esac
+  if body=$(system curl -q --silent --max-time 8 --cacert "$(pem certificate-authority)" \
+    --cert "$(pem client-certificate)" --key "$(pem client-key)" "$(setting server)$1"); then
+    printf '%s\n' "$body"
+  else
+    limit 20 "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" --request-timeout=8s get --raw "$1" 2>&1
+  fi
   rm -f "$record"/*.$$
 }
 
@@ -146,32 +146,50 @@ owner_is_unheard() {
   [ $? = 3 ]
 }
 
-# end_pods kills the pods and stops k0s, which the file "leaving" keeps from starting again. It
-# deletes nothing: until watch cleans the host, the agent can still store its request.
-end_pods() {
+# end_pods CAUSE kills the pods and stops k0s, which the file "leaving" keeps from starting again. It
+# deletes nothing: until the host is cleaned, the agent can still store its request.
+end_pods() (
   if [ -e "$record/leaving" ] || ! is_installed; then
     return
   fi
+  kill_kubelet
   each_pod_cgroup kill_cgroup
-  printf 'Ending the pods, because the controller has not acted on a request: %s\n' "$1"
+  printf 'Ending the pods, because %s\n' "$1"
   touch "$record/leaving"
   end_idle
-  stop_k0s
-} </dev/null
+  lock_record
+  if has_record; then
+    stop_k0s
+  fi
+) </dev/null
 
-# listen waits for signals of the agent, which are lines in a named pipe. It has a process of its
-# own, because watch can wait for the API server for a long time.
-listen() {
-  while IFS= read -r reason; do
-    end_pods "$reason"
-  done <>"$record/reclaim"
+# on_reclaim REASON handles a request that is still open after five seconds.
+on_reclaim() { end_pods "the controller has not acted on a request: $1"; }
+
+# on_deleted UID ignores the Node of an earlier join, whose deletion an agent can report late.
+on_deleted() {
+  if read -r uid <"$record/node" && [ "$uid" = "$1" ]; then
+    end_pods "the Node was deleted after a request"
+  fi
 }
 
-# start_listening also reaps the process. On cgroup v1, systemd may otherwise wait 90 s for its end.
+# listen PIPE FUNCTION calls a function for each line that the agent writes into a named pipe. It has
+# a process of its own, because watch can wait for the API server for a long time.
+listen() {
+  if [ -p "$record/$1" ] || mkfifo -m 600 "$record/$1"; then
+    while IFS= read -r line; do "$2" "$line"; done <>"$record/$1" &
+    listeners="$listeners $!"
+  fi
+}
+
+# start_listening also reaps the processes. On cgroup v1, systemd may otherwise wait 90 s for them.
+# Clean-up commands of the user get a host on which k0s and its DaemonSets still run.
 start_listening() {
-  if [ -p "$record/reclaim" ] || mkfifo -m 600 "$record/reclaim"; then
-    listen &
-    trap 'kill $!; wait $! 2>/dev/null' EXIT
+  listeners=''
+  trap 'kill $listeners; wait $listeners 2>/dev/null' EXIT
+  listen reclaim on_reclaim
+  if [ "$(recorded clean-up)" = controller ]; then
+    listen node-deleted on_deleted
   fi
 }
 

@@ -1,9 +1,12 @@
 package hostscripts
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -103,6 +106,71 @@ until [ -e stopped ]; do /bin/sleep 0.05; done`)
 		require.GreaterOrEqual(t, strings.Count(h.read(t, "pauses"), "\n"), 3, "the agent keeps its credential for a while")
 		h.requireLent(t, false, "after a signal")
 	})
+}
+
+func TestGuard_EndsKubeletAndPodsWhenItsNodeIsDeleted(t *testing.T) {
+	t.Parallel()
+	const kill = "sys/fs/cgroup/kubepods/cgroup.kill"
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.lend(t, Join{ControllerCleansUp: true})
+		h.guard(t, "watch", present)
+		h.touch(t, kill)
+		kubelet := exec.CommandContext(t.Context(), "sleep", "600")
+		require.NoError(t, kubelet.Start())
+		h.write(t, "run/k0s/kubelet.pid", fmt.Sprintln(kubelet.Process.Pid))
+		h.write(t, fmt.Sprintf("proc/%d/cmdline", kubelet.Process.Pid), "kubelet\x00--kubeconfig=/var/lib/k0s/kubelet.conf\x00")
+		h.program(t, "systemctl", `[ "$*" != "stop k0sworker" ] || { flock -n var/lib/5spot-host true || cp `+kill+` locked; touch stopped; }`)
+		h.program(t, "curl", `echo a >var/lib/5spot-host/node-deleted; until [ -e stopped ]; do /bin/sleep 0.05; done`)
+		h.program(t, "sleep", "")
+		_, output := h.sh(t, h.root+"/var/lib/5spot-host/guard.sh", "watch", h.root)
+		require.Contains(t, output, "the Node was deleted after a request")
+		require.Equal(t, "1\n", h.read(t, "locked"), "the pods are killed, and no other clean-up runs while k0s stops")
+		require.NoError(t, kubelet.Process.Signal(syscall.SIGTERM))
+		require.EqualError(t, kubelet.Wait(), "signal: killed")
+		h.requireLent(t, false, "without k0smotron")
+	})
+}
+
+func TestGuard_IgnoresNodeOfEarlierJoinAndStalePID(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{ControllerCleansUp: true})
+	owners := exec.CommandContext(t.Context(), "sleep", "600")
+	require.NoError(t, owners.Start())
+	h.write(t, "run/k0s/kubelet.pid", fmt.Sprintln(owners.Process.Pid))
+	h.write(t, fmt.Sprintf("proc/%d/cmdline", owners.Process.Pid), "kubelet\x00--kubeconfig=/etc/kubernetes/kubelet.conf\x00")
+	h.write(t, "var/lib/5spot-host/node", "a\n")
+	functions, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
+	deleted := func(uid string) bool {
+		h.sh(t, "-c", functions+`on_deleted "$1"`, h.root+"/var/lib/5spot-host/guard.sh", uid, h.root)
+		return h.has("var/lib/5spot-host/leaving")
+	}
+	require.False(t, deleted("b"))
+	require.True(t, deleted("a"))
+	require.NoError(t, owners.Process.Signal(syscall.SIGTERM))
+	require.EqualError(t, owners.Wait(), "signal: terminated")
+}
+
+func TestGuard_LeavesDeletedNodeToCleanUpOfUser(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	h.guard(t, "watch", present)
+	require.True(t, h.has("var/lib/5spot-host/reclaim"))
+	require.False(t, h.has("var/lib/5spot-host/node-deleted"))
+}
+
+// Before 7.86, curl sends requests for the addresses in NO_PROXY to the proxy, which refuses them.
+func TestGuard_UsesKubectlIfCurlFails(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	h.program(t, "curl", "echo refused; exit 56")
+	h.program(t, "k0s", `[ "$1" = kubectl ] && echo '`+present+`'`)
+	h.program(t, "sleep", "false")
+	h.sh(t, h.root+"/var/lib/5spot-host/guard.sh", "watch", h.root)
+	require.Equal(t, "a\n", h.read(t, "var/lib/5spot-host/node"))
 }
 
 func TestGuard_KeepsTokenUntilItIsUsed(t *testing.T) {

@@ -73,6 +73,9 @@ type Join struct {
 	// Uploaded are files that k0smotron may write before JoinCommand, and Created those that it may
 	// write afterwards. The clean-up removes those that the host did not have before.
 	Uploaded, Created []string
+	// ControllerCleansUp means that the Machine has CleanUpCommands, and none of the user. Only then
+	// does the guard end the pods as soon as the Node is deleted.
+	ControllerCleansUp bool
 	// Idle creates the slice with the lowest priority.
 	Idle bool
 	// MemoryReserve is spec.memoryReserve.
@@ -145,6 +148,9 @@ func data(join Join, config reclaim.Config) string {
 	}
 	if join.LendWhileLocked {
 		write("desk", "lend-while-locked")
+	}
+	if join.ControllerCleansUp {
+		write("clean-up", "controller")
 	}
 	if join.Idle {
 		write("priority", "idle")

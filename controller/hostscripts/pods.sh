@@ -71,6 +71,15 @@ kill_shims() {
   done 2>/dev/null
 }
 
+# kill_kubelet keeps the kubelet from starting killed pods again, and from reporting them as failed
+# before they have the condition DisruptionTarget. k0s waits five seconds until it starts another.
+kill_kubelet() {
+  read -r pid <"$root/run/k0s/kubelet.pid" || return 0
+  case $(tr "\000" " " <"$root/proc/$pid/cmdline") in
+    *" --kubeconfig=${data_dir#"$root"}/kubelet.conf "*) kill -9 "$pid" ;;
+  esac
+} 2>/dev/null
+
 kill_pods() {
   each_pod_cgroup kill_cgroup
   kill_shims

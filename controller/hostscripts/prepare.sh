@@ -150,7 +150,7 @@ write_record() {
     cp "$here/$script.sh" "$record" || return 1
   done
   {
-    grep -E '^(token|file|created|reserve|isolation|login|port|free-port|program|download) ' "$here/data"
+    grep -E '^(token|file|created|clean-up|reserve|isolation|login|port|free-port|program|download) ' "$here/data"
     printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
     k0s_directories | sed 's/^/directory /'
   } >"$record/data"

@@ -45,6 +45,7 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	if !GetsCleanUp(sm) {
 		return join // the user's clean-up commands may need the user's files and k0s
 	}
+	join.ControllerCleansUp = true
 	join.Uploaded = append(join.Uploaded, join.Files...)
 	if preInstalled, _ := bootstrap["preInstalledK0s"].(bool); !preInstalled {
 		join.Created = []string{join.Program}

@@ -65,6 +65,29 @@ func TestOffice_OwnerIsProtectedDuringAnOutage(t *testing.T) {
 	})
 }
 
+func TestReclaim_EndsPodsWithTheNode(t *testing.T) {
+	for name, tt := range map[string]struct {
+		defect sim.Defect
+		limit  time.Duration
+	}{
+		"without k0smotron": {sim.NoLogin, 250 * time.Millisecond},
+		"an earlier guard":  {sim.EarlierGuard, time.Second},
+		"an earlier agent":  {sim.EarlierAgent, time.Second},
+	} {
+		withDesk(t, func(_ *testing.T, d desk) {
+			if tt.defect == sim.EarlierGuard {
+				d.Break(tt.defect) // the join installs the guard
+			}
+			d.w.Lent(d.Name)
+			d.Break(tt.defect)
+			d.Start(sim.Program)
+			d.w.Await("the Node is gone", 100*time.Millisecond, d.nodeGone)
+			d.w.Await("the pods have ended, "+name, tt.limit, d.podsEnded)
+			d.await("the host is clean", d.Clean)
+		})
+	}
+}
+
 func TestOutage_WithoutAMatchEndsNoPod(t *testing.T) {
 	cases := map[string]outage{"no controller": controllerDown, "no API server": apiServerDown, "link down": linkDown}
 	eachLent(t, "", cases, func(t *testing.T, d desk, begin outage) {

@@ -107,6 +107,16 @@ func TestJobPod_ConditionDoesNotDelayOwner(t *testing.T) {
 	}
 }
 
+func TestJobPod_IsMarkedBeforeNodeIsDeleted(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		pod := d.runJobPod("job")
+		d.answer("patch Pod/status", sim.Answer{Delay: 40 * time.Millisecond})
+		d.Start(sim.Program)
+		d.w.Await("the Node is gone", 100*time.Millisecond, d.nodeGone)
+		require.Equal(t, drain.Reclaimed, disruptionOf(pod()))
+	})
+}
+
 func TestVolume_IsUnmountedBeforeNodeIsDeleted(t *testing.T) {
 	for _, leave := range waysToLeave {
 		for phase := range 3 { // of the kubelet's reports

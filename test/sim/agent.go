@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
@@ -37,6 +38,8 @@ type agent struct {
 	suspended bool
 	// openSince is when the timer of the open request began; zero without one.
 	openSince time.Time
+	// requestedNode is the Node that had a request when the agent last read it.
+	requestedNode types.UID
 	// session is that of the host in which the agent's timers run.
 	session int
 }
@@ -51,6 +54,7 @@ func (a *agent) wake() {
 		return
 	}
 	defer a.escalate()
+	a.reportDeletion()
 	if !a.wanted() {
 		a.armed, a.text, a.matched, a.spared = false, "", "", nil
 		return
@@ -88,6 +92,23 @@ func (a *agent) wanted() bool {
 		return a.armed
 	default:
 		return h.node != nil && h.node.Labels[reclaim.LabelAgent] == reclaim.LabelAgentEnabled && h.AgentConfig() != nil
+	}
+}
+
+// reportDeletion signals the guard when a Node with a request is deleted.
+func (a *agent) reportDeletion() {
+	h := a.h
+	if h.cutOff() {
+		return
+	}
+	signals := a.armed && !h.has(AgentDead) && !h.has(EarlierAgent)
+	g := h.k0s.guard
+	deleted := h.node == nil && a.requestedNode != ""
+	if signals && deleted && g != nil && g.takesDeletions && g.node == a.requestedNode {
+		h.k0s.endPods()
+	}
+	if a.requestedNode = ""; requests(h.node) {
+		a.requestedNode = h.node.UID
 	}
 }
 

@@ -8,6 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+// EarlierGuard takes no signal for a deleted Node.
+const EarlierGuard Defect = "the guard is of version 1.3.0"
+
 // The host's own clean-up, as in controller/hostscripts/guard.sh.
 const (
 	guardInterval, guardJoinInterval = 10 * time.Second, 2 * time.Second
@@ -18,7 +21,7 @@ const (
 	// the API server not be trusted.
 	guardRejections, guardDistrusts = 31, 361
 	// guardKillTime is from a signal until the pods are dead, guardStoreTime from then to the clean-up.
-	guardKillTime, guardStoreTime = 500 * time.Millisecond, 25 * time.Second
+	guardKillTime, guardStoreTime = 150 * time.Millisecond, 25 * time.Second
 )
 
 // guard is 5spot-guard.service: it cleans the host when the kubelet's Node is gone or replaced,
@@ -27,6 +30,8 @@ type guard struct {
 	// node and begun are on the disk: the first Node that it saw, and whether a clean-up has begun.
 	node  types.UID
 	begun bool
+	// takesDeletions is true if the guard has the pipe node-deleted.
+	takesDeletions bool
 	// misses counts the polls in a row without the Node, unreported those at which stranded was true.
 	misses, unreported int
 	// lockouts counts those at which lockedOut was true, because of a new CA unless expired is true.
