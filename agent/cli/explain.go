@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +45,11 @@ func explainCommand(env Env, o *options) *cobra.Command {
 }
 
 func explain(out io.Writer, p match.Process, v match.Verdict) {
-	fmt.Fprintf(out, "PID %d\n  command:   %q\n  arguments: %q\n  cgroup:    %q\n", p.PID, p.Comm, p.Argv, p.Cgroup)
+	var cgroups []string
+	for _, c := range p.Cgroups {
+		cgroups = append(cgroups, fmt.Sprintf("%d:%s:%s", c.HierarchyID, strings.Join(c.Controllers, ","), c.Path))
+	}
+	fmt.Fprintf(out, "PID %d\n  command:   %q\n  arguments: %q\n  cgroup:    %q\n", p.PID, p.Comm, p.Argv, cgroups)
 	fmt.Fprintln(out, conclusion(v))
 }
 

@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"5spot.finos.org/node-reclaim/agent/match"
@@ -30,18 +27,17 @@ func openProc(env Env) (*process.FS, error) {
 		return nil, err
 	}
 	if err := fs.CheckVisible(); err != nil {
-		return nil, errors.Join(err, fs.Close())
+		return nil, err
 	}
 	return fs, nil
 }
 
 // hits returns the running processes that match.
-func hits(ctx context.Context, env Env, m *match.Matcher) (_ []hit, err error) {
+func hits(ctx context.Context, env Env, m *match.Matcher) ([]hit, error) {
 	fs, err := openProc(env)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, fs.Close()) }()
 	pids, err := fs.PIDs()
 	if err != nil {
 		return nil, err
@@ -75,15 +71,14 @@ func newReader(env Env, fs *process.FS) *process.Reader {
 	return fs.NewReader(env.Clock, readTimeout, func(int) {})
 }
 
-func readProcess(ctx context.Context, env Env, pid int) (_ match.Process, err error) {
-	if of := processOf(env.Proc, pid); of != pid {
-		return match.Process{}, fmt.Errorf("%d is a thread of process %d: explain that one", pid, of)
-	}
+func readProcess(ctx context.Context, env Env, pid int) (match.Process, error) {
 	fs, err := openProc(env)
 	if err != nil {
 		return match.Process{}, err
 	}
-	defer func() { err = errors.Join(err, fs.Close()) }()
+	if of := fs.ProcessOf(pid); of != pid {
+		return match.Process{}, fmt.Errorf("%d is a thread of process %d: explain that one", pid, of)
+	}
 	r := newReader(env, fs)
 	defer r.Close()
 	p, err := r.Process(ctx, pid)
@@ -91,18 +86,4 @@ func readProcess(ctx context.Context, env Env, pid int) (_ match.Process, err er
 		return p, fmt.Errorf("there is no process %d", pid)
 	}
 	return p, err
-}
-
-// processOf returns the process that a thread belongs to. /proc/ID exists for threads, too,
-// although it is not listed.
-func processOf(proc string, id int) int {
-	status, _ := os.ReadFile(filepath.Join(proc, strconv.Itoa(id), "status")) // an error shows when the process itself is read
-	for line := range strings.Lines(string(status)) {
-		if tgid, is := strings.CutPrefix(line, "Tgid:"); is {
-			if of, err := strconv.Atoi(strings.TrimSpace(tgid)); err == nil {
-				return of
-			}
-		}
-	}
-	return id
 }

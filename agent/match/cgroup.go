@@ -3,6 +3,8 @@ package match
 import (
 	"slices"
 	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // Vantage is the cgroup namespace from which paths are read. In a private one, the kernel writes
@@ -11,54 +13,43 @@ import (
 type Vantage struct {
 	// depth is the number of levels between the host's root cgroup and the namespace's, per
 	// hierarchy.
-	depth map[string]int
+	depth map[int]int
 }
 
-// NewVantage derives the depth from the cgroup lines of PID 1, which is in the host's root cgroup
-// or, in "/init.scope", one level below.
-func NewVantage(pid1 []string) Vantage {
-	v := Vantage{depth: map[string]int{}}
-	for _, line := range pid1 {
-		if hierarchy, path, ok := parseCgroup(line); ok {
-			v.depth[hierarchy] = levelsUp(path)
-		}
+// NewVantage derives the depth from the cgroups of PID 1, which is in the host's root cgroup or, in
+// "/init.scope", one level below.
+func NewVantage(pid1 []procfs.Cgroup) Vantage {
+	v := Vantage{depth: map[int]int{}}
+	for _, cgroup := range pid1 {
+		v.depth[cgroup.HierarchyID] = levelsUp(components(cgroup.Path))
 	}
 	return v
 }
 
-// pod reports whether any of the lines places a process in a pod of the cluster. Under cgroup v1
-// there is one line per hierarchy, and a service manager may have moved the process in some
-// hierarchies only.
-func (v Vantage) pod(lines []string) bool {
-	for _, line := range lines {
-		if path, sibling := v.absolute(line); sibling || podPath(path) {
+// pod reports whether any of the cgroups places a process in a pod of the cluster. Under cgroup v1
+// there is one per hierarchy, and a service manager may have moved the process in some hierarchies
+// only.
+func (v Vantage) pod(cgroups []procfs.Cgroup) bool {
+	for _, cgroup := range cgroups {
+		if path, sibling := v.absolute(cgroup); sibling || podPath(path) {
 			return true
 		}
 	}
 	return false
 }
 
-// absolute returns the components of a line's path from the host's root. sibling is true when the
+// absolute returns the components of a cgroup's path from the host's root. sibling is true when the
 // path goes up fewer levels than there are to that root: the process is then below the reader's own
 // top-level cgroup. Only a reader in a pod sees such paths, because the agent's unit has no private
 // cgroup namespace. So the process is in a pod, too.
-func (v Vantage) absolute(line string) (path []string, sibling bool) {
-	hierarchy, path, ok := parseCgroup(line)
-	if !ok {
-		return nil, false
-	}
+func (v Vantage) absolute(cgroup procfs.Cgroup) (path []string, sibling bool) {
+	path = components(cgroup.Path)
 	up := levelsUp(path)
-	return path[up:], up < v.depth[hierarchy]
+	return path[up:], up < v.depth[cgroup.HierarchyID]
 }
 
-// parseCgroup splits "4:memory:/a/b" into the hierarchy and the path's components. A path may
-// itself contain colons.
-func parseCgroup(line string) (hierarchy string, path []string, ok bool) {
-	fields := strings.SplitN(line, ":", 3)
-	if len(fields) != 3 {
-		return "", nil, false
-	}
-	return fields[1], strings.FieldsFunc(fields[2], func(r rune) bool { return r == '/' }), true
+func components(path string) []string {
+	return strings.FieldsFunc(path, func(r rune) bool { return r == '/' })
 }
 
 func levelsUp(path []string) int {

@@ -1,9 +1,12 @@
 package match
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -86,12 +89,27 @@ func (r conformanceRow) process(t *testing.T) Process {
 		Comm:         r.text(t, "comm"),
 		Argv:         SplitArgv([]byte(r.text(t, "argv"))),
 		Exe:          r.text(t, "exe"),
-		Cgroup:       strings.Split(r.text(t, "cgroup"), "\n"),
-		Vantage:      NewVantage(strings.Split(r.text(t, "pid1_cgroup"), "\n")),
+		Cgroups:      cgroups(t, r.text(t, "cgroup")),
+		Vantage:      NewVantage(cgroups(t, r.text(t, "pid1_cgroup"))),
 		Ended:        kind == "zombie" || kind == "exiting",
 		KernelThread: kind == "kernel-thread",
 		KernelHelper: kind == "kernel-helper",
 	}
+}
+
+// cgroups has procfs read the lines of /proc/PID/cgroup.
+func cgroups(t *testing.T, lines ...string) []procfs.Cgroup {
+	t.Helper()
+	root := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(root, "1"), 0o750))
+	require.NoError(t, os.WriteFile(filepath.Join(root, "1/cgroup"), []byte(strings.Join(lines, "\n")), 0o600))
+	fs, err := procfs.NewFS(root)
+	require.NoError(t, err)
+	p, err := fs.Proc(1)
+	require.NoError(t, err)
+	all, err := p.Cgroups()
+	require.NoError(t, err)
+	return all
 }
 
 func (r conformanceRow) config(t *testing.T) reclaim.Config {

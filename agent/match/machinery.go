@@ -1,16 +1,20 @@
 package match
 
-import "5spot.finos.org/node-reclaim/api/reclaim"
+import (
+	"github.com/prometheus/procfs"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+)
 
 // machinery reports whether a process is a component of the node, such as the kubelet, or was
 // started by one. The arguments of such processes contain node labels, image and container names.
 // Otherwise a substring meant for the owner's programs would match them.
-func (v Vantage) machinery(comm string, lines []string) bool {
+func (v Vantage) machinery(comm string, cgroups []procfs.Cgroup) bool {
 	if reclaim.IsMachinery(comm) {
 		return true
 	}
-	for _, line := range lines {
-		if path, _ := v.absolute(line); machineryService(service(path)) {
+	for _, cgroup := range cgroups {
+		if path, _ := v.absolute(cgroup); machineryService(service(path)) {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -35,16 +36,16 @@ func TestCase14_NoEntryMatchesAProcessWithoutArguments(t *testing.T) {
 }
 
 func TestVantage_PodsOfARuntimeOutsideSystemd(t *testing.T) {
-	require.True(t, Vantage{}.pod([]string{"0::/kubepods-besteffort-podX.slice:cri-containerd:1"}))
-	require.False(t, Vantage{}.pod([]string{"0::/kubepods-backup/a:b:c"}))
+	require.True(t, Vantage{}.pod(cgroups(t, "0::/kubepods-besteffort-podX.slice:cri-containerd:1")))
+	require.False(t, Vantage{}.pod(cgroups(t, "0::/kubepods-backup/a:b:c")))
 }
 
 func TestVantage_EachHierarchyHasItsOwnDepth(t *testing.T) {
-	v := NewVantage([]string{"9:name=systemd:/../../init.scope", "4:memory:/"})
-	require.True(t, v.pod([]string{"9:name=systemd:/../podB"}))
-	require.False(t, v.pod([]string{"9:name=systemd:/../../user.slice"}))
-	require.False(t, v.pod([]string{"4:memory:/user.slice"}))
-	require.True(t, v.pod([]string{"9:name=systemd:/../../user.slice", "4:memory:/kubepods/burstable"}))
+	v := NewVantage(cgroups(t, "9:name=systemd:/../../init.scope", "4:memory:/"))
+	require.True(t, v.pod(cgroups(t, "9:name=systemd:/../podB")))
+	require.False(t, v.pod(cgroups(t, "9:name=systemd:/../../user.slice")))
+	require.False(t, v.pod(cgroups(t, "4:memory:/user.slice")))
+	require.True(t, v.pod(cgroups(t, "9:name=systemd:/../../user.slice", "4:memory:/kubepods/burstable")))
 }
 
 func TestArgv_JoinAndSplitAgree(t *testing.T) {
@@ -83,18 +84,18 @@ func FuzzArgv(f *testing.F) {
 // FuzzCgroup checks that any path is accepted, and that names below the top-level cgroup, which the
 // owner can choose, do not change the result.
 func FuzzCgroup(f *testing.F) {
-	f.Add("0::/../../podB/ctr2", "0::/../../..")
-	f.Add("4:memory:/kubepods/besteffort/podX/c", "4:memory:/")
-	f.Add("0::/system.slice/containerd.service/kubepods-podX.slice:cri-containerd:1", "")
-	f.Fuzz(func(t *testing.T, line, pid1 string) {
-		NewVantage([]string{pid1}).pod([]string{line})
-		NewVantage([]string{pid1}).machinery("java", []string{line})
+	f.Add("/../../podB/ctr2", "/../../..")
+	f.Add("/kubepods/besteffort/podX/c", "/")
+	f.Add("/system.slice/containerd.service/kubepods-podX.slice:cri-containerd:1", "")
+	f.Fuzz(func(t *testing.T, path, pid1 string) {
+		v, own := NewVantage([]procfs.Cgroup{{Path: pid1}}), []procfs.Cgroup{{Path: path}}
+		v.pod(own)
+		v.machinery("java", own)
 
-		_, path, ok := parseCgroup(line)
-		if ok && levelsUp(path) == 0 {
-			below := []string{"0::/user.slice/" + strings.Join(path, "/")}
-			require.False(t, Vantage{}.pod(below), "%q", below)
-			require.False(t, Vantage{}.machinery("java", below), "%q", below)
+		if levelsUp(components(path)) == 0 {
+			below := []procfs.Cgroup{{Path: "/user.slice/" + path}}
+			require.False(t, Vantage{}.pod(below), "%q", path)
+			require.False(t, Vantage{}.machinery("java", below), "%q", path)
 		}
 	})
 }

@@ -3,6 +3,8 @@ package match
 import (
 	"bytes"
 	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // Process holds the facts about one process. Strings are as the kernel returns them, and need not
@@ -17,8 +19,8 @@ type Process struct {
 	Argv []string
 	// Exe is the path of the executable. It is empty without the right to trace the process.
 	Exe string
-	// Cgroup holds the lines of /proc/PID/cgroup, as seen from Vantage.
-	Cgroup  []string
+	// Cgroups are as seen from Vantage.
+	Cgroups []procfs.Cgroup
 	Vantage Vantage
 	// Ended is true for a zombie, unless only its main thread has ended.
 	Ended bool

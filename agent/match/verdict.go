@@ -41,9 +41,9 @@ func ignored(p Process) Ignored {
 		return IgnoredKernelThread
 	case p.KernelHelper:
 		return IgnoredKernelHelper
-	case p.Vantage.pod(p.Cgroup):
+	case p.Vantage.pod(p.Cgroups):
 		return IgnoredPod
-	case p.Vantage.machinery(p.Comm, p.Cgroup):
+	case p.Vantage.machinery(p.Comm, p.Cgroups):
 		return IgnoredMachinery
 	}
 	return ""

@@ -5,6 +5,5 @@
 // map. So each Reader has a worker goroutine for that. If a read takes too long, the worker is
 // abandoned together with its thread, and the process is skipped until the read returns.
 //
-// Files are read with plain system calls, because github.com/prometheus/procfs takes about twice
-// the CPU time (make bench-agent compares them).
+// github.com/prometheus/procfs reads everything except comm and cmdline; see file_linux.go.
 package process

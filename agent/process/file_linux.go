@@ -3,10 +3,8 @@ package process
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -22,19 +20,18 @@ const (
 	maxFileBytes = 8 << 20
 )
 
-// read reads a file of a process into buf, which is replaced by a larger one if necessary.
+// read reads comm or cmdline of a process into buf, which is replaced by a larger one if necessary.
+// procfs would change the verdict for both: its Comm drops the white space at the end of a name, and
+// its CmdLine everything after 1 MiB. The conformance table and TestCase13 have such processes.
 func (fs *FS) read(pid int, file string, buf []byte) ([]byte, error) {
-	name := strconv.Itoa(pid) + "/" + file
-	fd, err := openAt(fs.dir, name, unix.O_RDONLY)
+	path := fs.root + "/" + strconv.Itoa(pid) + "/" + file
+	fd, err := retry(func() (int, error) { return unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0) })
 	if err != nil {
-		return nil, fs.failed(err, name)
+		return nil, fs.failed(pid, err)
 	}
 	defer unix.Close(fd)
 	buf, err = readFile(fd, buf)
-	if err != nil {
-		return nil, fs.failed(err, name)
-	}
-	return buf, nil
+	return buf, fs.failed(pid, err)
 }
 
 // readFile reads until a read does not fill the buffer. The files that are read here return all
@@ -56,10 +53,6 @@ func readFile(fd int, buf []byte) ([]byte, error) {
 	return buf, nil
 }
 
-func openAt(at int, path string, flags int) (int, error) {
-	return retry(func() (int, error) { return unix.Openat(at, path, flags|unix.O_CLOEXEC, 0) })
-}
-
 // retry repeats a system call that was interrupted by a signal. The Go runtime itself sends some.
 func retry(call func() (int, error)) (int, error) {
 	for {
@@ -70,36 +63,14 @@ func retry(call func() (int, error)) (int, error) {
 	}
 }
 
-// failed wraps an error with the path of the file. If the file does not exist, the process has
-// ended, and the error is ErrGone.
-func (fs *FS) failed(err error, name string) error {
-	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ESRCH) {
+// failed wraps an error that may be nil. If a file does not exist, the process has ended, and the
+// error is ErrGone.
+func (fs *FS) failed(pid int, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ESRCH):
 		return ErrGone
 	}
-	return fmt.Errorf("reading %s/%s: %w", fs.root, name, err)
-}
-
-// list returns the numeric names in a directory: processes, or the threads of one.
-func (fs *FS) list(path string) ([]int, error) {
-	fd, err := openAt(fs.dir, path, unix.O_RDONLY|unix.O_DIRECTORY)
-	if err != nil {
-		return nil, err
-	}
-	file := os.NewFile(uintptr(fd), path)
-	defer file.Close()
-	names, err := file.Readdirnames(-1)
-	if err != nil {
-		return nil, err
-	}
-	list := make([]int, 0, len(names))
-	for _, name := range names {
-		if id, err := strconv.Atoi(name); err == nil && id > 0 {
-			list = append(list, id)
-		}
-	}
-	return list, nil
-}
-
-func lines(file []byte) []string {
-	return strings.Split(strings.TrimSuffix(string(file), "\n"), "\n")
+	return fmt.Errorf("reading %s/%d: %w", fs.root, pid, err)
 }

@@ -4,11 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 
-	"golang.org/x/sys/unix"
+	"github.com/prometheus/procfs"
 
 	"5spot.finos.org/node-reclaim/agent/match"
 )
@@ -16,7 +15,7 @@ import (
 // FS is a mounted /proc. It is safe for concurrent use.
 type FS struct {
 	root    string
-	dir     int
+	proc    procfs.FS
 	self    int
 	vantage match.Vantage
 
@@ -27,27 +26,40 @@ type FS struct {
 
 // Open opens the /proc that is mounted at root. self is the agent's own PID in it.
 func Open(root string, self int) (*FS, error) {
-	dir, err := openAt(unix.AT_FDCWD, root, unix.O_PATH|unix.O_DIRECTORY)
+	proc, err := procfs.NewFS(root)
 	if err != nil {
-		return nil, &os.PathError{Op: "open", Path: root, Err: err}
+		return nil, err
 	}
-	fs := &FS{root: root, dir: dir, self: self, blocked: map[int]bool{}}
-	if cgroup, err := fs.read(1, "cgroup", nil); err == nil { // without it, paths are taken as absolute
-		fs.vantage = match.NewVantage(lines(cgroup))
+	fs := &FS{root: root, proc: proc, self: self, blocked: map[int]bool{}}
+	if first, err := proc.Proc(1); err == nil {
+		cgroups, _ := first.Cgroups() // without them, paths are taken as absolute
+		fs.vantage = match.NewVantage(cgroups)
 	}
 	return fs, nil
 }
 
-// Close closes the directory.
-func (fs *FS) Close() error { return unix.Close(fs.dir) }
-
 // PIDs returns all visible processes.
 func (fs *FS) PIDs() ([]int, error) {
-	list, err := fs.list(".")
+	all, err := fs.proc.AllProcs()
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", fs.root, err)
 	}
-	return list, nil
+	pids := make([]int, len(all))
+	for i, p := range all {
+		pids[i] = p.PID
+	}
+	return pids, nil
+}
+
+// ProcessOf returns the process that a thread belongs to, or id if that is unknown. /proc/ID exists
+// for threads, too, although it is not listed.
+func (fs *FS) ProcessOf(id int) int {
+	if p, err := fs.proc.Proc(id); err == nil {
+		if status, err := p.NewStatus(); err == nil && status.TGID != 0 {
+			return status.TGID
+		}
+	}
+	return id
 }
 
 // Blocked returns the number of processes that are skipped because reading their arguments blocks.
@@ -60,80 +72,68 @@ func (fs *FS) Blocked() int {
 // describe reads everything except the arguments. None of it needs the process's memory map, so it
 // never blocks.
 func (fs *FS) describe(pid int) (match.Process, error) {
-	s, err := fs.stat(pid)
+	p, s, err := fs.find(pid)
 	if err != nil {
 		return match.Process{}, err
 	}
-	name, err := fs.read(pid, "comm", nil)
+	cgroups, exits, err := fs.cgroups(p)
 	if err != nil {
 		return match.Process{}, err
 	}
-	cgroup, exits, err := fs.cgroup(pid)
-	if err != nil {
-		return match.Process{}, err
-	}
+	exe, _ := p.Executable() // that of another user needs CAP_SYS_PTRACE, which the agent's unit does not grant
 	return match.Process{
-		PID: pid, StartTime: s.startTime, Comm: string(comm(name)), Exe: fs.executable(pid), Cgroup: lines(cgroup), Vantage: fs.vantage,
-		Ended: s.ended() || exits, Forked: s.forked, KernelThread: s.kernelThread, KernelHelper: fs.startedByKernel(s), Self: pid == fs.self,
+		PID: pid, StartTime: s.Starttime, Comm: s.Comm, Exe: exe, Cgroups: cgroups, Vantage: fs.vantage,
+		Ended: s.ended() || exits, Forked: s.forked(), KernelThread: s.kernelThread(), KernelHelper: fs.startedByKernel(s), Self: pid == fs.self,
 	}, nil
 }
 
-// cgroup reads the cgroups of a process. On cgroup v1 the kernel shows "/" for a thread that exits,
+// cgroups reads the cgroups of a process. On cgroup v1 the kernel shows "/" for a thread that exits,
 // so that a pod's process would count as the owner's. Another thread is then read; exits is true if
 // all of them exit.
-func (fs *FS) cgroup(pid int) (content []byte, exits bool, err error) {
-	content, err = fs.read(pid, "cgroup", nil)
-	if err != nil || bytes.HasPrefix(content, []byte("0::")) || fs.continues(pid) {
-		return content, false, err
+func (fs *FS) cgroups(p procfs.Proc) (cgroups []procfs.Cgroup, exits bool, err error) {
+	cgroups, err = p.Cgroups()
+	unified := len(cgroups) == 1 && cgroups[0].HierarchyID == 0
+	if err != nil || unified || fs.continues(p.PID) {
+		return cgroups, false, fs.failed(p.PID, err)
 	}
-	threads, _ := fs.list(fmt.Sprintf("%d/task", pid)) // none if the process has ended
+	threads, _ := fs.proc.AllThreads(p.PID) // none if the process has ended
 	for _, thread := range threads {
-		if other, err := fs.read(thread, "cgroup", nil); err == nil && fs.continues(thread) {
+		if other, err := thread.Cgroups(); err == nil && fs.continues(thread.PID) {
 			return other, false, nil
 		}
 	}
-	return content, true, nil
+	return cgroups, true, nil
 }
 
 // continues reports whether a thread has not begun to exit.
 func (fs *FS) continues(thread int) bool {
 	s, err := fs.stat(thread)
-	return err == nil && !s.exiting
+	return err == nil && !s.exiting()
 }
 
-// executable returns the path of a process's program, or an empty string. Reading it needs
-// CAP_SYS_PTRACE for the processes of other users, which the agent's unit does not grant.
-func (fs *FS) executable(pid int) string {
-	var buf [unix.PathMax]byte
-	n, err := unix.Readlinkat(fs.dir, fmt.Sprintf("%d/exe", pid), buf[:])
+func (fs *FS) find(pid int) (procfs.Proc, stat, error) {
+	p, err := fs.proc.Proc(pid)
 	if err != nil {
-		return ""
+		return p, stat{}, fs.failed(pid, err)
 	}
-	return string(buf[:n])
+	s, err := p.Stat()
+	return p, stat(s), fs.failed(pid, err)
 }
 
 func (fs *FS) stat(pid int) (stat, error) {
-	var buf [512]byte
-	line, err := fs.read(pid, "stat", buf[:])
-	if err != nil {
-		return stat{}, err
-	}
-	s, err := parseStat(line)
-	if err != nil {
-		return stat{}, fmt.Errorf("reading %s/%d/stat: %w", fs.root, pid, err)
-	}
-	return s, nil
+	_, s, err := fs.find(pid)
+	return s, err
 }
 
 // startedByKernel reports whether a kernel thread is among the ancestors of a process. The kernel
 // starts the program in core_pattern that way, and passes it the path of the program that crashed.
 func (fs *FS) startedByKernel(s stat) bool {
-	for !s.kernelThread && s.parent > 1 {
+	for !s.kernelThread() && s.PPID > 1 {
 		var err error
-		if s, err = fs.stat(s.parent); err != nil {
+		if s, err = fs.stat(s.PPID); err != nil {
 			return false
 		}
-		if s.kernelThread {
+		if s.kernelThread() {
 			return true
 		}
 	}
@@ -147,8 +147,8 @@ func (fs *FS) Descends(pid int, is func(pid int, startTime uint64) bool) (bool, 
 	if err != nil {
 		return false, err
 	}
-	for !is(pid, s.startTime) {
-		if pid = s.parent; pid <= 1 {
+	for !is(pid, s.Starttime) {
+		if pid = s.PPID; pid <= 1 {
 			return false, nil
 		}
 		if s, err = fs.stat(pid); err != nil {
@@ -161,7 +161,10 @@ func (fs *FS) Descends(pid int, is func(pid int, startTime uint64) bool) (bool, 
 // Ended reports whether the process with this PID and start time has ended.
 func (fs *FS) Ended(pid int, startTime uint64) bool {
 	s, err := fs.stat(pid)
-	return errors.Is(err, ErrGone) || err == nil && (s.ended() || s.startTime != startTime)
+	if err != nil {
+		return errors.Is(err, ErrGone)
+	}
+	return s.ended() || s.Starttime != startTime
 }
 
 // cmdline reads the arguments into buf. It may block. After the main thread has ended, the
@@ -177,16 +180,16 @@ func (fs *FS) cmdline(pid int, buf []byte) ([]byte, error) {
 		return nil, err
 	case s.ended():
 		return nil, ErrGone
-	case s.state != 'Z':
+	case !s.mainThreadEnded():
 		return content, nil
 	}
-	threads, err := fs.list(fmt.Sprintf("%d/task", pid))
+	threads, err := fs.proc.AllThreads(pid)
 	for _, thread := range threads {
-		if content, err := fs.read(pid, fmt.Sprintf("task/%d/cmdline", thread), buf); err == nil && len(content) > 0 {
+		if content, err := fs.read(pid, fmt.Sprintf("task/%d/cmdline", thread.PID), buf); err == nil && len(content) > 0 {
 			return content, nil
 		}
 	}
-	return nil, err
+	return nil, fs.failed(pid, err)
 }
 
 // comm removes the newline that the kernel appends. The name itself may end in a newline, too.

@@ -30,7 +30,6 @@ func open(t testing.TB, root string) *FS {
 	t.Helper()
 	fs, err := Open(root, os.Getpid())
 	require.NoError(t, err)
-	t.Cleanup(func() { _ = fs.Close() })
 	return fs
 }
 
@@ -256,29 +255,15 @@ func TestCase18_ReusedPIDIsSkipped(t *testing.T) {
 	require.ErrorIs(t, got.err, ErrGone)
 }
 
-func TestStat(t *testing.T) {
-	s, err := parseStat([]byte("7 (a) S 1 (b\n) Z 3 1 1 0 -1 2097216 0 0 0 0 0 0 0 0 20 0 2 0 4711 0 0"))
-	require.NoError(t, err)
-	require.Equal(t, stat{state: 'Z', parent: 3, kernelThread: true, forked: true, threads: 2, startTime: 4711}, s)
-
-	for name, line := range map[string]string{
-		"nothing": "", "no name": "7", "cut off": "7 (x) S 1 1 1 0 -1 64 0 0 0 0 0 0 0 0 20 0 1 0",
-		"no flags": "7 (x) S 1 1 1 0 -1 x 0 0 0 0 0 0 0 0 20 0 1 0 4711", "no start": "7 (x) S 1 1 1 0 -1 64 0 0 0 0 0 0 0 0 20 0 1 0 x",
-	} {
-		_, err := parseStat([]byte(line))
-		require.Error(t, err, name)
-	}
-}
-
 func TestStat_Ended(t *testing.T) {
 	for _, tt := range []struct {
 		stat stat
 		want bool
 	}{
-		{stat{state: 'R', threads: 1}, false}, {stat{state: 'D', threads: 1}, false}, {stat{state: 'T', threads: 1}, false},
-		{stat{state: 'Z', threads: 1}, true}, {stat{state: 'Z', threads: 2}, false}, {stat{state: 'X'}, true},
+		{stat{State: "R", NumThreads: 1}, false}, {stat{State: "D", NumThreads: 1}, false}, {stat{State: "T", NumThreads: 1}, false},
+		{stat{State: "Z", NumThreads: 1}, true}, {stat{State: "Z", NumThreads: 2}, false}, {stat{State: "X"}, true},
 	} {
-		require.Equal(t, tt.want, tt.stat.ended(), "%c with %d threads", tt.stat.state, tt.stat.threads)
+		require.Equal(t, tt.want, tt.stat.ended(), "%s with %d threads", tt.stat.State, tt.stat.NumThreads)
 	}
 }
 

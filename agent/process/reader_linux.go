@@ -152,7 +152,7 @@ func (r *Reader) judge(ctx context.Context, pid int, m *match.Matcher) (*Hit, er
 	if !verdict.Fires() {
 		return nil, nil
 	}
-	if after, err := r.fs.stat(pid); err != nil || after.startTime != p.StartTime {
+	if after, err := r.fs.stat(pid); err != nil || after.Starttime != p.StartTime {
 		return nil, ErrGone
 	}
 	return &Hit{Process: p, Rule: verdict.Rule}, nil

@@ -154,7 +154,7 @@ threading.Thread(target=lambda: (print(flush=True), sys.stdin.read(), os._exit(0
 ctypes.CDLL(None).syscall({"x86_64": 60, "aarch64": 93}[platform.machine()], 0)`, "com.example.Main"))
 	defer end()
 	fs := open(t, "/proc")
-	require.Eventually(t, func() bool { s, err := fs.stat(pid); return err == nil && s.state == 'Z' }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { s, err := fs.stat(pid); return err == nil && s.mainThreadEnded() }, time.Minute, time.Millisecond)
 	require.True(t, matches(t, fs, pid, substrings("com.example.Main")))
 }
 
@@ -167,7 +167,7 @@ func TestExitingThread_IsJudgedByTheOtherThreads(t *testing.T) {
 		tree := proctest.NewTree(t)
 		tree.Add(7, exiting)
 		tree.Add(8, thread)
-		require.NoError(t, os.MkdirAll(filepath.Join(tree.Root, "7/task/8"), 0o750))
+		require.NoError(t, os.CopyFS(filepath.Join(tree.Root, "7/task/8"), os.DirFS(filepath.Join(tree.Root, "8"))))
 		p, err := open(t, tree.Root).describe(7)
 		require.NoError(t, err)
 		require.Equal(t, name == "owner", commands("java").Judge(p).Fires(), name)

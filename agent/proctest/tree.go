@@ -107,7 +107,7 @@ func cmdline(argv []string) string {
 	return strings.Join(argv, "\x00") + "\x00"
 }
 
-// stat returns the fields up to the start time, the 22nd, and a few more.
+// stat returns all 52 fields. The start time is the 22nd.
 func stat(pid int, p Process) string {
-	return fmt.Sprintf("%d (%s) %s %d 1 1 0 -1 %d 0 0 0 0 0 0 0 0 20 0 1 0 %d 0 0 0\n", pid, p.Comm, p.State, p.Parent, p.Flags, p.StartTime)
+	return fmt.Sprintf("%d (%s) %s %d 1 1 0 -1 %d 0 0 0 0 0 0 0 0 20 0 1 0 %d%s\n", pid, p.Comm, p.State, p.Parent, p.Flags, p.StartTime, strings.Repeat(" 0", 30))
 }

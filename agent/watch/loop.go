@@ -60,7 +60,6 @@ func (o *Observer) Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("watching processes: %w", err)
 	}
-	defer fs.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	l := &loop{Observer: o, ctx: ctx, fs: fs, feed: newFeed(), sweep: newSweep(), blind: fs.CheckVisible()}
 	l.nextSweep, l.nextDial = o.idleTimer(), o.idleTimer()

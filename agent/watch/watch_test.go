@@ -234,7 +234,7 @@ func TestObserver_ReportsHeartbeats(t *testing.T) {
 
 func TestObserver_FailsWithoutProc(t *testing.T) {
 	o := New(Options{Root: "/no/such/proc", Clock: clock.RealClock{}})
-	require.ErrorContains(t, o.Run(t.Context()), "watching processes: open /no/such/proc")
+	require.ErrorContains(t, o.Run(t.Context()), "/no/such/proc")
 }
 
 func TestCase4_NamesAreLoggedEscaped(t *testing.T) {

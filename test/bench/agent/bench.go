@@ -55,7 +55,7 @@ func (b bench) reader() *process.Reader {
 	fs, err := process.Open("/proc", os.Getpid())
 	b.OK(err)
 	r := fs.NewReader(clock.RealClock{}, time.Second, func(int) {})
-	b.Cleanup(func() { r.Close(); fs.Close() })
+	b.Cleanup(r.Close)
 	return r
 }
 
