@@ -120,11 +120,16 @@ bench-agent: controlplane ## Measure the agent and similar programs, into docs/b
 bench-controller: controlplane ## Measure the controller and similar programs, into docs/benchmarks/controller.md; fails when a budget is missed (an idle machine; root before Linux 6.6)
 	go run ./test/bench/controller
 
-# bench-node and test-node use the real programs in K0S and K0SMOTRON, if set. RUN selects by name.
+# bench-node and test-node use the real programs in K0S and K0SMOTRON, if set. RUN selects by name,
+# for example Guard or Node/reclaim.
 RUN ?= .
 .PHONY: bench-node
-bench-node: controlplane-node ## Measure the owner's build beside busy pods, and a reclaim with a real kubelet; fails when a budget is missed (root, an idle machine)
+bench-node: controlplane-node ## Measure reclaims with a real kubelet, the owner's build and a shutdown, into docs/benchmarks/node.md; fails when a budget is missed (root, an idle machine)
 	go test -run=NONE -bench='$(RUN)' -benchtime=1x -v ./test/e2e
+
+.PHONY: bench
+bench: ## Repeat every measured figure: all benchmarks and the simulated month, one after the other
+	$(MAKE) -k -j1 bench-agent bench-controller bench-node month
 
 .PHONY: fuzz
 fuzz: ## Run each fuzz test for a minute (FUZZTIME)

@@ -18,15 +18,10 @@ import (
 // The owner gets the host back whatever is down.
 func TestGuard_EndsPodsDuringAnOutage(t *testing.T) {
 	t.Parallel()
-	s := startWithoutSoftware(t, controlplane.RequireNode(t), agentImage(t))
-	s.kubectl("apply", "-k", s.writeOverlay())
-	controller, err := s.env.StartController(s.env.Management.Kubeconfig)
-	require.NoError(t, err)
-	t.Cleanup(func() { controller.End(syscall.SIGKILL) })
-	s.lend("java")
+	s, stopController := newEnvironmentForOutages(t)
 	s.runSteps([]step{
 		{"the controller is stopped", func(step *environment) {
-			step.leavesByItself(func() { controller.End(syscall.SIGKILL) })
+			step.leavesByItself(stopController)
 			s.startController(os.Args[0], s.env.Management.Kubeconfig) // it outlives the step
 			step.await("the stored request is handled", step.phaseIs(v1alpha1.PhaseDisabled))
 			require.Equal(step, "process-match: java", step.machine().Status.Reclaim.Reason)
@@ -42,8 +37,21 @@ func TestGuard_EndsPodsDuringAnOutage(t *testing.T) {
 	})
 }
 
-// leavesByItself starts java beside a pod and during an outage, and waits until the host is clean.
-func (s *environment) leavesByItself(outage func()) {
+// newEnvironmentForOutages lends the host with a controller that can be stopped.
+func newEnvironmentForOutages(t testing.TB) (s *environment, stopController func()) {
+	s = startWithoutSoftware(t, controlplane.RequireNode(t), agentImage(t))
+	s.kubectl("apply", "-k", s.writeOverlay())
+	controller, err := s.env.StartController(s.env.Management.Kubeconfig)
+	require.NoError(t, err)
+	stopController = func() { controller.End(syscall.SIGKILL) }
+	t.Cleanup(stopController)
+	s.lend("java")
+	return s, stopController
+}
+
+// leavesByItself starts java beside a pod and during an outage, and waits until the host is clean. It
+// returns the time until the pod was dead.
+func (s *environment) leavesByItself(outage func()) time.Duration {
 	signals := func() int {
 		return strings.Count(s.onHost("journalctl", "-t", "5spot-guard"), "has not acted on a request: process-match")
 	}
@@ -54,12 +62,14 @@ func (s *environment) leavesByItself(outage func()) {
 	outage()
 	started := time.Now()
 	s.onHost("systemctl", "start", "owner")
-	s.figure("java → last pod process dead", started, s.await("the pod is dead", func() bool { return !s.runs("stubborn") }))
+	dead := s.await("the pod is dead", func() bool { return !s.runs("stubborn") })
+	s.figure("java → last pod process dead", started, dead)
 	s.awaitCleanHost()
 	s.figure("java → host clean", started, time.Now())
 	require.Equal(s, before+1, signals())
 	require.True(s, s.runs("java"))
 	s.onHost("systemctl", "stop", "owner")
+	return dead.Sub(started)
 }
 
 // dropPackets makes the child's API server and the host's SSH server silent until the step ends.

@@ -2,13 +2,9 @@ package e2e
 
 import (
 	"fmt"
-	"runtime"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -19,12 +15,6 @@ import (
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
-const (
-	busyPods = 20
-	// settleTime is two relists of the kubelet. Until then it is slow to end a pod that it has started.
-	settleTime = 2 * time.Second
-)
-
 // TestHostScripts_OverSSH runs k0smotron's real commands for joining and cleaning up a host.
 func TestHostScripts_OverSSH(t *testing.T) {
 	t.Parallel()
@@ -32,9 +22,11 @@ func TestHostScripts_OverSSH(t *testing.T) {
 	s.runSteps([]step{
 		{"a host whose owner works does not join", (*environment).refusesToJoin},
 		{"the clean-up kills the pods and leaves nothing", func(s *environment) { s.reclaimed(); s.awaitCleanHost() }},
+		{"the guard kills the pods without k0smotron, and a Job counts no failure", (*environment).endsAJobWithoutK0smotron},
 		{"without clean-up commands the kubelet kills the pods", func(s *environment) {
 			s.cleanUpWith("true")
 			s.lendAgain()
+			s.onHost("test", "!", "-e", "/var/lib/5spot-host/node-deleted")
 			s.onHost("systemctl", "stop", "5spot-guard") // it would remove k0s, which the next step needs
 			s.reclaimed()
 			require.Equal(s, "loaded", s.unit("k0sworker", "LoadState"))
@@ -59,27 +51,41 @@ func TestHostScripts_OverSSH(t *testing.T) {
 	})
 }
 
-// BenchmarkReclaim measures for how long pods that ignore SIGTERM run beside the owner's program.
-func BenchmarkReclaim(b *testing.B) {
-	s := newEnvironment(b)
-	s.lend("java")
-	s.reclaimed() // fills the caches
-	for _, c := range []struct {
-		loops    int
-		commands []string
-		budget   float64
-	}{{runtime.NumCPU(), nil, 1.5}, {0, nil, 1.5}, {0, []string{"true"}, 4}} {
-		s.cleanUpWith(c.commands...)
-		s.onHost("systemctl", "set-environment", fmt.Sprint("LOOPS=", c.loops))
-		var gone, dead, clean [3]float64
-		for i := range dead {
-			s.lendAgain()
-			gone[i], dead[i], clean[i] = s.reclaimed()
-		}
-		b.Logf("%d busy loops of the owner, clean-up commands %q, seconds: Node gone %.2f, last pod process dead %.2f, Machine gone %.1f",
-			c.loops, c.commands, gone, dead, clean)
-		assert.LessOrEqual(b, slices.Max(dead[:]), c.budget)
+// job fails with the first pod that ends without the condition DisruptionTarget.
+const job = `
+apiVersion: batch/v1
+kind: Job
+metadata: {name: render, namespace: default}
+spec:
+  backoffLimit: 0
+  podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]}
+  template:
+    spec:
+      restartPolicy: Never
+      hostNetwork: true
+      containers: [{name: app, image: "` + idlerImage + `", imagePullPolicy: Never}]
+`
+
+func (s *environment) endsAJobWithoutK0smotron() {
+	manager, err := s.env.Child.StartControllers("job")
+	require.NoError(s, err)
+	defer func() { _ = manager.Stop() }()
+	s.lendAgain()
+	s.apply(job)
+	pods := func(field string) string {
+		return s.kubectl("get", "pods", "--selector=job-name=render", "-o", "jsonpath={.items[*]."+field+"}")
 	}
+	s.await("the Job runs", func() bool { return pods("status.phase") == "Running" })
+	first := pods("metadata.name")
+	s.reclaimedWithoutK0smotron()
+	require.Contains(s, s.onHost("journalctl", "-t", "5spot-guard"), "the Node was deleted after a request")
+	failed := func() string { return s.kubectl("get", "job", "render", "-o", "jsonpath={.status.failed}") }
+	s.await("the Job has another pod, or has failed", func() bool {
+		return strings.TrimSpace(strings.ReplaceAll(pods("metadata.name"), first, "")) != "" || failed() != ""
+	})
+	require.Empty(s, failed())
+	s.kubectl("delete", "job", "render")
+	s.awaitCleanHost()
 }
 
 func (s *environment) refusesToJoin() {
@@ -107,35 +113,6 @@ func (s *environment) remoteMachine() *unstructured.Unstructured {
 	return object
 }
 
-// reclaimed starts java while pods are busy, and returns the seconds until the Node was gone,
-// until their last process had ended, and until the Machine was gone.
-func (s *environment) reclaimed() (nodeGone, podsDead, machineGone float64) {
-	s.await("the agent is armed", s.armed)
-	s.apply(boundPods("stubborn", busyPods))
-	s.kubectl("wait", "pods", "--all", "--for=condition=Ready", "--timeout="+waitTimeout.String())
-	require.Equal(s, busyPods, s.count("stubborn"))
-	s.requireIdle()
-	<-time.After(settleTime)
-	started := time.Now()
-	s.onHost("systemctl", "start", "owner")
-	var gone, dead time.Time
-	s.await("the Node is out and the pods are dead, in either order", func() bool {
-		if gone.IsZero() && s.node() == nil {
-			gone = time.Now()
-		}
-		if dead.IsZero() && s.count("stubborn") == 0 {
-			dead = time.Now()
-		}
-		return !gone.IsZero() && !dead.IsZero()
-	})
-	s.figure("java → Node out", started, gone)
-	s.figure("java → last pod process dead", started, dead)
-	clean := s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
-	s.figure("java → host clean, Machine gone", started, clean)
-	s.onHost("systemctl", "stop", "owner")
-	return gone.Sub(started).Seconds(), dead.Sub(started).Seconds(), clean.Sub(started).Seconds()
-}
-
 func (s *environment) lendAgain() {
 	s.await("the schedule is off", func() bool { // otherwise the reclaim would disable the schedule again after it was enabled
 		enabled := s.machine().Spec.Schedule.Enabled
@@ -151,7 +128,7 @@ func (s *environment) cleanUpWith(commands ...string) {
 	s.patch(map[string]any{"infrastructureSpec": map[string]any{"spec": map[string]any{"customCleanUpCommands": commands}}})
 }
 
-// boundPods returns pods on the Node that run a program of idlerImage.
+// boundPods returns working pods on the Node that run a program of idlerImage.
 func boundPods(program string, count int) string {
 	var manifests strings.Builder
 	for i := range count {
@@ -164,7 +141,7 @@ spec:
   nodeName: %s
   tolerations: [{operator: Exists}]
   automountServiceAccountToken: false
-  containers: [{name: app, image: %q, imagePullPolicy: Never, command: [/%[1]s]}]
+  containers: [{name: app, image: %q, imagePullPolicy: Never, command: [/%[1]s], env: [{name: WORK, value: "1"}]}]
 `, program, i, node, idlerImage)
 	}
 	return manifests.String()

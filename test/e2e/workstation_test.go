@@ -138,10 +138,11 @@ func (s *environment) staysAfterAReboot(workstation *vm.VM) {
 	s.requireIdle()
 }
 
-func (s *environment) shutDown(workstation *vm.VM, figure string) {
+func (s *environment) shutDown(workstation *vm.VM, figure string) time.Duration {
 	began := time.Now()
 	workstation.ShutDown()
 	s.figure(figure, began, time.Now())
+	return time.Since(began)
 }
 
 // applyShellPod runs a script in a pod, with the programs of the host and its root in /host.

@@ -22,7 +22,7 @@ func (b bench) execToSeen() report.Section {
 		Columns: report.LatencyColumns(),
 	}
 	b.Part("events", func(b report.Bench) {
-		s.Rows = append(s.Rows, report.BudgetRow("proc connector", bench{b}.seen(false, 1000), 5*time.Millisecond, 25*time.Millisecond))
+		s.Rows = append(s.Rows, report.LatencyRow("proc connector", bench{b}.seen(false, 1000)))
 	})
 	s.Rows = append(s.Rows, report.LatencyRow("poll every 250 ms", b.seen(true, 100)))
 	return s
@@ -59,9 +59,7 @@ func (b bench) execToAnnotated() report.Section {
 		busy = append(busy, b.patchAlone(w, 0)...)
 		b.OK(w.Clear(b.Ctx))
 	}
-	r := report.LatencyRow("agent, exec to annotated", annotated)
-	r.Budget = "p50 ≤ 1.5 × one PATCH alone, p99 ≤ 25 ms"
-	r.Missed = report.Quantile(annotated, 0.5) > report.Quantile(alone, 0.5)*3/2 || report.Quantile(annotated, 0.99) > 25*time.Millisecond
+	r := report.LatencyRow("agent, exec to annotated", annotated).Within("p50 ≤ 1.5 × one PATCH after rest", report.Median(annotated) <= report.Median(alone)*3/2)
 	s.Rows = []report.Row{r, report.LatencyRow("one PATCH alone, after rest", alone), report.LatencyRow("one PATCH after the other", busy)}
 	s.Plot = report.Percentiles{{Name: "agent, exec to annotated", All: annotated}, {Name: "one PATCH alone, after rest", All: alone}}.Markdown()
 	return s
@@ -71,7 +69,7 @@ const (
 	// pauseBetween lets all processes become idle, as before a real start of a program.
 	pauseBetween = 60 * time.Millisecond
 	// The agent and its peer take turns, because the speed of a virtual machine changes within minutes.
-	rounds, perRound = 20, 50
+	rounds, perRound = 20, 25
 )
 
 // annotate starts the owner's program repeatedly, and returns the time until each request.

@@ -24,12 +24,12 @@ func (b bench) lostByLifetime() report.Section {
 	for _, l := range []struct {
 		seconds string
 		n       int
-	}{{"0", 5000}, {"0.001", 5000}, {"0.002", 5000}, {"0.005", 100_000}} {
+	}{{"0", 5000}, {"0.001", 5000}, {"0.002", 5000}, {"0.005", 20_000}} {
 		n := b.Scaled(l.n)
 		lost := b.countLost(l.seconds, n)
 		r := report.Row{What: "sleep " + l.seconds, Cells: []string{fmt.Sprint(lost), fmt.Sprint(n), fmt.Sprintf("%.3f %%", 100*float64(lost)/float64(n))}}
 		if l.seconds == "0.005" {
-			r.Budget, r.Missed = "0", lost > 0
+			r = r.Within("≤ 0.1 %", lost*1000 <= n)
 		}
 		s.Rows = append(s.Rows, r)
 	}

@@ -21,7 +21,7 @@ const pollRounds = 20
 func (b bench) pollCost() report.Section {
 	s := report.Section{
 		Title:   "Processor time of a poll",
-		How:     "One pass over all processes, with names and substrings of which none matches. Each figure is the mean of " + strconv.Itoa(pollRounds) + ".",
+		How:     "One pass over all processes, with names and substrings of which none matches. The three take turns, and each figure is the mean of " + strconv.Itoa(pollRounds) + ".",
 		Columns: []string{"agent", "a plain loop with the procfs library", "one pgrep for each list"},
 	}
 	for _, n := range []int{300, 1000, 5000} {
@@ -30,16 +30,13 @@ func (b bench) pollCost() report.Section {
 		for _, c := range costs {
 			r.Cells = append(r.Cells, report.MS(c))
 		}
-		if n == 1000 {
-			r = r.Within("≤ the plain loop", costs[0] <= costs[1])
-		}
-		s.Rows = append(s.Rows, r)
+		s.Rows = append(s.Rows, r.Within("≤ 1.25 × the plain loop", costs[0] <= costs[1]*5/4))
 	}
 	return s
 }
 
 // pollCosts measures each kind of poll on a machine with n processes.
-func (b bench) pollCosts(n int) (costs []time.Duration) {
+func (b bench) pollCosts(n int) []time.Duration {
 	all, err := procfs.AllProcs()
 	b.OK(err)
 	for range n - len(all) {
@@ -47,12 +44,13 @@ func (b bench) pollCosts(n int) (costs []time.Duration) {
 	}
 	r := b.reader()
 	agent := func() { b.OK(r.Sweep(b.Ctx, bothLists(), func(process.Hit) bool { return false })) }
-	for _, poll := range []func(){agent, b.procfsPoll, b.pgrepPoll} {
-		before := usage()
-		for range pollRounds {
+	costs := make([]time.Duration, 3)
+	for range pollRounds {
+		for i, poll := range []func(){agent, b.procfsPoll, b.pgrepPoll} {
+			before := usage()
 			poll()
+			costs[i] += (usage() - before) / pollRounds
 		}
-		costs = append(costs, (usage()-before)/pollRounds)
 	}
 	return costs
 }

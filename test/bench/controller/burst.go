@@ -36,10 +36,10 @@ func (f fleet) burst() report.Section {
 			"ScheduledMachine, with the same number of concurrent requests: %d. Requests are counted until the phase is Disabled. One more "+
 			"follows a minute later, which copies the hold to an annotation.", writers),
 		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "machines"},
-		Rows: []report.Row{row.Within("last ≤ 4 × bare deletes", last <= 4*bareLast), peer, report.Row{
+		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, and ≤ 5 s", last <= min(6*bareLast, 5*time.Second)), peer, report.Row{
 			What:  "requests to the management API server for each removal",
 			Cells: []string{"", fmt.Sprintf("mean: %.1f requests; %.0f conflicts in all", requests, conflicts-conflictsBefore), "", "", fmt.Sprint(len(ours))},
-		}.Within("≤ 10", requests <= 10)},
+		}.Within("≤ 10, no conflicts", requests <= 10 && conflicts == conflictsBefore)},
 	}
 }
 

@@ -26,6 +26,8 @@ func endToEnd(parent report.Bench) report.Section {
 	b.env.Add(agent.Stop)
 	b.OK(b.env.Admin.Create(b.Ctx, testenv.ScheduledMachine(host.Name, "192.0.2.1", ownersProgram)))
 	d := desk{b, host, lent{Namespace: testenv.Namespace, Name: host.Name}}
+	ours, alone := b.Repeat(20, d.startProgram), b.Repeat(5, d.deleteMachine)
+	met := report.Median(ours) <= report.Median(alone)/50 && report.Quantile(ours, 0.99) <= 100*time.Millisecond
 	return report.Section{
 		Title: "From exec to the Node gone",
 		How: fmt.Sprintf("One workstation with %d pods. Agent, controller, both API servers and Cluster API's core manager are real, k0smotron and the kubelet are simulated. "+
@@ -33,8 +35,8 @@ func endToEnd(parent report.Bench) report.Section {
 			"same Machine is deleted without the controller. Cluster API does not drain it, and its infrastructure is deleted immediately.", podsPerNode),
 		Columns: report.LatencyColumns(),
 		Rows: []report.Row{
-			report.BudgetRow("agent and controller", b.Repeat(20, d.startProgram), 50*time.Millisecond, 100*time.Millisecond),
-			report.LatencyRow("left to Cluster API alone", b.Repeat(5, d.deleteMachine)),
+			report.LatencyRow("agent and controller", ours).Within("p50 ≤ 1/50 of Cluster API alone, p99 ≤ 100 ms", met),
+			report.LatencyRow("left to Cluster API alone", alone),
 		},
 	}
 }

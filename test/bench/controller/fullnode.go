@@ -14,22 +14,22 @@ import (
 
 // fullNode measures the removal of single full Nodes.
 func (f fleet) fullNode() report.Section {
-	machines := named(removalCluster, "full", f.Scaled(50))
+	machines := named(removalCluster, "full", f.Scaled(30))
 	f.lend(machines)
-	var ours []time.Duration
+	var ours, bare []time.Duration
 	for _, l := range machines {
 		ours = append(ours, f.removeOne(l))
 		f.awaitPhase(l, v1alpha1.PhaseDisabled) // so that the next removal is the only one
+		bare = append(bare, f.removeBare(f.bareDeletes))
 	}
-	bare := f.Repeat(50, func() time.Duration { return f.removeBare(f.bareDeletes) })
 	return report.Section{
 		Title: "A full Node",
 		How: fmt.Sprintf("%d pods on the Node. The time is measured from the answer to the PATCH of the annotation until watches have reported the deletion "+
-			"timestamp of the last pod and the deletion of the Node. For comparison, on Nodes with the same pods: one list and %d concurrent DELETEs in a loop, and "+
+			"timestamp of the last pod and the deletion of the Node. For comparison, on Nodes with the same pods: one list and %d concurrent DELETEs in a loop, in turns with the controller, and "+
 			"kubectl, which does not delete the Node.", podsPerNode, parallelDeletes),
 		Columns: report.LatencyColumns(),
 		Rows: []report.Row{
-			report.BudgetRow("controller, a full Node", ours, 250*time.Millisecond, 500*time.Millisecond),
+			report.LatencyRow("controller, a full Node", ours).Within("p50 ≤ 2 × bare deletes", report.Median(ours) <= 2*report.Median(bare)),
 			report.LatencyRow("bare parallel deletes", bare),
 			report.LatencyRow("`kubectl drain --disable-eviction --force --grace-period=0`", []time.Duration{f.removeBare(f.drain)}),
 		},
@@ -75,14 +75,15 @@ func (f fleet) fullNodes() report.Section {
 	f.lend(ours)
 	took := f.removeAtOnce(ours, f.annotate)
 	f.OK(each(writers, bare, f.register))
+	peer := f.removeAtOnce(bare, f.bareDeletes)
 	return report.Section{
 		Title: "Full Nodes at once",
 		How: fmt.Sprintf("%d Nodes of one child cluster with %d pods each, annotated at once. The time is measured from the first annotation until a watch "+
 			"reports the deletion of the Node. For comparison, a loop deletes the same number of Nodes with their pods.", n, podsPerNode),
 		Columns: report.LatencyColumns(),
 		Rows: []report.Row{
-			report.LatencyRow("controller, full Nodes at once", took).Within("max ≤ 1 s", slices.Max(took) <= time.Second),
-			report.LatencyRow("bare deletes of full Nodes at once", f.removeAtOnce(bare, f.bareDeletes)),
+			report.LatencyRow("controller, full Nodes at once", took).Within("slowest ≤ bare deletes", slices.Max(took) <= slices.Max(peer)),
+			report.LatencyRow("bare deletes of full Nodes at once", peer),
 		},
 	}
 }

@@ -1,7 +1,6 @@
 // Command controller measures the controller's resources at rest and its latency, and compares both
 // with other programs in the same run. It writes the results to docs/benchmarks/controller.md, and
-// fails if a budget is missed that is not listed in accepted.tsv with a reason. It needs an idle
-// machine.
+// fails if a budget is missed. It needs an idle machine.
 //
 // The controller runs as a process of its own, with real API servers. The end-to-end time of a
 // single workstation is measured with package testenv. All other sections use a thousand machines

@@ -13,8 +13,7 @@ import (
 
 // atRest measures the controller while there are only heartbeats.
 func (f fleet) atRest() report.Section {
-	usual, within := f.restRow("controller at rest; kubelets report every 5 min, as they do while nothing changes", 30)
-	busy, _ := f.restRow("controller at rest; kubelets report every 10 s", 1)
+	rest := f.measureRest()
 	// The following measurements run without heartbeats.
 	machines := slices.Concat(f.byCluster...)
 	f.OK(each(writers, machines, func(l lent) error { return f.reportAgent(l, "") }))
@@ -22,15 +21,19 @@ func (f fleet) atRest() report.Section {
 	return report.Section{
 		Title: "At rest",
 		How: fmt.Sprintf("%d ScheduledMachines with their Machines and Nodes in %d child clusters, all in schedule. "+
-			"The child clusters are one real control plane behind %d proxies that each list their own Nodes. Every kubelet renews its lease every 10 s, every agent its state every 50 s. Each row is the mean of %d s.",
+			"The child clusters are one real control plane behind %d proxies that each list their own Nodes. Every kubelet renews its lease every 10 s and reports every 5 min, and every agent renews its state every 50 s. The share is the mean of %d s.",
 			len(machines), clusters, clusters, f.Scaled(120)),
 		Columns: []string{"share of one processor", "RSS"},
-		Rows:    []report.Row{usual.Within("< 2 %, ≤ 150 MiB", within), busy},
+		Rows: []report.Row{report.Row{
+			What: "controller at rest", Cells: []string{fmt.Sprintf("%.2f %%", rest.Percent), fmt.Sprintf("%.1f MiB", rest.RSS)},
+		}.Within("< 2 %, ≤ 150 MiB", rest.Percent < 2 && rest.RSS <= 150)},
 	}
 }
 
-// restRow has the kubelets update their Nodes with every nth heartbeat.
-func (f fleet) restRow(what string, nth int) (_ report.Row, within bool) {
+// measureRest has the kubelets update their Nodes with every 30th heartbeat, as real ones do while
+// nothing changes.
+func (f fleet) measureRest() report.Rest {
+	const nth = 30
 	var kubelets errgroup.Group
 	defer func() { f.OK(kubelets.Wait()) }()
 	stop := make(chan struct{})
@@ -40,6 +43,5 @@ func (f fleet) restRow(what string, nth int) (_ report.Row, within bool) {
 	}
 	// The first renewal of an agent is a change of its state.
 	f.Wait(time.Duration(f.Scaled(int(reclaim.RenewInterval + heartbeatInterval))))
-	percent, rss := f.AtRest(f.controller.PID())
-	return report.Row{What: what, Cells: []string{fmt.Sprintf("%.2f %%", percent), fmt.Sprintf("%.1f MiB", rss)}}, percent < 2 && rss <= 150
+	return f.AtRest(f.controller.PID())[0]
 }

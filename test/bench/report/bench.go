@@ -24,15 +24,14 @@ type Bench struct {
 	// Ctx ends with the part, or at Ctrl-C.
 	Ctx context.Context
 
-	out, accepted, only string
-	scale               float64
+	out, only string
+	scale     float64
 }
 
 // Main adds the common flags of the benchmark test/bench/<name>, runs it and exits.
 func Main(name string, flags *flag.FlagSet, run func(Bench)) {
 	var b Bench
 	flags.StringVar(&b.out, "out", "docs/benchmarks/"+name+".md", "file to write")
-	flags.StringVar(&b.accepted, "accepted", "test/bench/"+name+"/accepted.tsv", "budgets that may be missed, with the reason")
 	flags.Float64Var(&b.scale, "scale", 1, "how much to measure; below 1 is a trial run")
 	flags.StringVar(&b.only, "only", "", "measure and print only this part; \"list\" names them")
 	_ = flags.Parse(os.Args[1:]) // it exits
@@ -93,14 +92,21 @@ func (b Bench) Usage(pid int) (time.Duration, float64) {
 	return time.Duration(stat.CPUTime() * float64(time.Second)), float64(status.VmRSS) / (1 << 20)
 }
 
-// AtRest watches a process for two minutes. It returns its percentage of one processor, and its
-// resident memory in MiB.
-func (b Bench) AtRest(pid int) (percent, rss float64) {
-	began := time.Now()
-	before, _ := b.Usage(pid)
+// Rest is what an idle process uses: its percentage of one processor, and its resident memory in MiB.
+type Rest struct{ Percent, RSS float64 }
+
+// AtRest watches processes for two minutes.
+func (b Bench) AtRest(pids ...int) []Rest {
+	began, before, all := time.Now(), make([]time.Duration, len(pids)), make([]Rest, len(pids))
+	for i, pid := range pids {
+		before[i], _ = b.Usage(pid)
+	}
 	b.Wait(time.Duration(b.Scaled(120)) * time.Second)
-	after, rss := b.Usage(pid)
-	return 100 * float64(after-before) / float64(time.Since(began)), rss
+	for i, pid := range pids {
+		after, rss := b.Usage(pid)
+		all[i] = Rest{100 * float64(after-before[i]) / float64(time.Since(began)), rss}
+	}
+	return all
 }
 
 // Receive returns the next value. It waits long enough for a trial run on a busy machine.
@@ -116,15 +122,15 @@ func Receive[T any](b Bench, what string, from <-chan T) (value T) {
 	return value
 }
 
-func (b Bench) describeMachine() string {
+func describeMachine(t testing.TB) string {
 	var name unix.Utsname
-	b.OK(unix.Uname(&name))
+	require.NoError(t, unix.Uname(&name))
 	proc, err := procfs.NewDefaultFS()
-	b.OK(err)
+	require.NoError(t, err)
 	processors, err := proc.CPUInfo()
-	b.OK(err)
+	require.NoError(t, err)
 	load, err := proc.LoadAvg()
-	b.OK(err)
+	require.NoError(t, err)
 	return fmt.Sprintf("Measured on %d × %s, Linux %s, %s, GOMAXPROCS %d; load average before: %.2f, %.2f, %.2f.", runtime.NumCPU(), processors[0].ModelName,
 		unix.ByteSliceToString(name.Release[:]), runtime.Version(), runtime.GOMAXPROCS(0), load.Load1, load.Load5, load.Load15)
 }

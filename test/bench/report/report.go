@@ -11,9 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"testing"
 	"time"
-
-	"5spot.finos.org/node-reclaim/test/framework/table"
 )
 
 // legend explains the terms that all pages use.
@@ -43,8 +42,36 @@ func (r Row) Within(budget string, met bool) Row {
 	return r
 }
 
-// Write measures the parts that order names, and writes the page. With -only it prints any one part
-// instead. It returns an error for every missed budget that has no excuse.
+// Page is the result of a benchmark.
+type Page struct {
+	text   string
+	missed []error
+}
+
+// NewPage begins the page of `make bench-<name>`. Call it before the measurements, because it has the
+// load average.
+func NewPage(t testing.TB, name, title string) *Page {
+	return &Page{text: "<!-- Written by `make bench-" + name + "`. -->\n# " + title + "\n\n" + describeMachine(t) + "\n\n" + legend + "\n"}
+}
+
+// Add appends a section and prints it.
+func (p *Page) Add(s Section) {
+	fmt.Println(s.markdown())
+	p.text += "\n" + s.markdown()
+	for _, row := range s.Rows {
+		if row.Missed {
+			p.missed = append(p.missed, fmt.Errorf("%s: %s: %s, budget %s", s.Title, row.What, strings.Join(row.Cells, ", "), row.Budget))
+		}
+	}
+}
+
+// Save writes the page. It returns an error for every missed budget.
+func (p *Page) Save(path string) error {
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(p.text), 0o600), errors.Join(p.missed...))
+}
+
+// Write measures the parts that order names, and saves the page. With -only it prints any one part
+// instead.
 func (b Bench) Write(title string, parts map[string]func(Bench) Section, order ...string) error {
 	if b.only != "" {
 		if parts[b.only] == nil {
@@ -52,26 +79,14 @@ func (b Bench) Write(title string, parts map[string]func(Bench) Section, order .
 		}
 		order, b.out = []string{b.only}, os.DevNull
 	}
-	rows, err := table.Read(b.accepted)
-	b.OK(err)
-	excuses := map[string]string{}
-	for _, r := range rows {
-		excuses[r["what"]] = r["reason"]
+	page := NewPage(b, b.Name(), title)
+	for _, name := range order {
+		b.Part(name, func(b Bench) { page.Add(parts[name](b)) })
 	}
-	page := "<!-- Written by `make bench-" + b.Name() + "`. -->\n# " + title + "\n\n" + b.describeMachine() + "\n\n" + legend + "\n"
-	sections := make([]Section, len(order))
-	for i, name := range order {
-		b.Part(name, func(b Bench) { sections[i] = parts[name](b) })
-		fmt.Println(sections[i].markdown(excuses))
-		page += "\n" + sections[i].markdown(excuses)
-	}
-	b.OK(os.MkdirAll(filepath.Dir(b.out), 0o755))
-	b.OK(os.WriteFile(b.out, []byte(page), 0o600))
-	return judge(sections, excuses, b.scale == 1 && b.only == "")
+	return page.Save(b.out)
 }
 
-// markdown returns the section as a table, with the reasons for missed budgets below.
-func (s Section) markdown(excuses map[string]string) string {
+func (s Section) markdown() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s\n%s\n\n| what is measured | %s | budget |\n|---|%s---|\n", s.Title, s.How, strings.Join(s.Columns, " | "),
 		strings.Repeat("---|", len(s.Columns)))
@@ -82,41 +97,8 @@ func (s Section) markdown(excuses map[string]string) string {
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", r.What, strings.Join(r.Cells, " | "), budget)
 	}
-	for _, r := range s.Rows {
-		if why := excuses[r.What]; r.Missed && why != "" {
-			fmt.Fprintf(&b, "\nBudget missed by \"%s\": %s.\n", r.What, strings.TrimSuffix(why, "."))
-		}
-	}
 	b.WriteString(s.Plot)
 	return b.String()
-}
-
-// judge returns an error for every missed budget without an excuse, for rows with the same name,
-// and for excuses without a row. The last check needs a complete run: in a trial run, names may
-// contain other numbers.
-func judge(sections []Section, excuses map[string]string, complete bool) error {
-	var errs []error
-	seen := map[string]bool{}
-	for _, s := range sections {
-		for _, row := range s.Rows {
-			if row.Budget == "" {
-				continue
-			}
-			if seen[row.What] {
-				errs = append(errs, fmt.Errorf("%s: another row with a budget is called %q, too", s.Title, row.What))
-			}
-			seen[row.What] = true
-			if row.Missed && excuses[row.What] == "" {
-				errs = append(errs, fmt.Errorf("%s: %s: %s, budget %s", s.Title, row.What, strings.Join(row.Cells, ", "), row.Budget))
-			}
-		}
-	}
-	for _, what := range slices.Sorted(maps.Keys(excuses)) {
-		if complete && !seen[what] {
-			errs = append(errs, fmt.Errorf("no row with a budget is called %q, which is excused", what))
-		}
-	}
-	return errors.Join(errs...)
 }
 
 // Quantile returns a quantile of durations by nearest rank, with q from 0 to 1: the smallest
@@ -137,11 +119,8 @@ func LatencyRow(what string, all []time.Duration) Row {
 	}}
 }
 
-// BudgetRow is LatencyRow with a budget.
-func BudgetRow(what string, all []time.Duration, p50, p99 time.Duration) Row {
-	budget := fmt.Sprintf("p50 ≤ %d ms, p99 ≤ %d ms", p50.Milliseconds(), p99.Milliseconds())
-	return LatencyRow(what, all).Within(budget, Quantile(all, 0.5) <= p50 && Quantile(all, 0.99) <= p99)
-}
+// Median is Quantile for 0.5.
+func Median(d []time.Duration) time.Duration { return Quantile(d, 0.5) }
 
 func inMS(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 

@@ -1,0 +1,114 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/watch"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+const (
+	busyPods = 20
+	// settleTime is two relists of the kubelet. Until then it is slow to end a pod that it has started.
+	settleTime = 2 * time.Second
+	// stopwatchInterval is the interval at which the processes of pods are checked.
+	stopwatchInterval = 5 * time.Millisecond
+)
+
+// reclaimTimes are the times from the start of java.
+type reclaimTimes struct{ nodeGone, podsDead time.Duration }
+
+// reclaimed starts java beside working pods, and waits until the Machine is gone.
+func (s *environment) reclaimed() reclaimTimes {
+	s.startBusyPods()
+	times := s.timeReclaim()
+	s.endReclaim()
+	return times
+}
+
+// reclaimedWithoutK0smotron is reclaimed with an SSH server that is frozen until the pods are dead.
+func (s *environment) reclaimedWithoutK0smotron() reclaimTimes {
+	s.startBusyPods()
+	s.onHost("systemctl", "kill", "--signal=STOP", "test-ssh")
+	times := s.timeReclaim()
+	s.onHost("systemctl", "kill", "--signal=CONT", "test-ssh")
+	s.endReclaim()
+	return times
+}
+
+func (s *environment) startBusyPods() {
+	s.await("the agent is armed", s.armed)
+	s.apply(boundPods("stubborn", busyPods))
+	s.kubectl("wait", "pods", "--all", "--for=condition=Ready", "--timeout="+waitTimeout.String())
+	require.Equal(s, busyPods, s.count("stubborn"))
+	s.requireIdle()
+	<-time.After(settleTime)
+}
+
+func (s *environment) timeReclaim() reclaimTimes {
+	gone, dead := s.whenNodeIsGone(), s.whenDead(s.podProcesses())
+	started := time.Now()
+	s.onHost("systemctl", "start", "owner")
+	s.await("the Node is out and the pods are dead", func() bool { return len(gone) > 0 && len(dead) > 0 })
+	goneAt, deadAt := <-gone, <-dead
+	s.figure("java → Node out", started, goneAt)
+	s.figure("java → last pod process dead", started, deadAt)
+	return reclaimTimes{goneAt.Sub(started), deadAt.Sub(started)}
+}
+
+func (s *environment) endReclaim() {
+	s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
+	s.onHost("systemctl", "stop", "owner")
+}
+
+func (s *environment) whenNodeIsGone() <-chan time.Time {
+	events, err := s.env.ChildAdmin.Watch(s.Context(), &corev1.NodeList{}, client.MatchingFields{"metadata.name": node})
+	require.NoError(s, err)
+	gone := make(chan time.Time, 1)
+	go func() {
+		defer events.Stop()
+		for event := range events.ResultChan() {
+			if event.Type == watch.Deleted {
+				gone <- time.Now()
+				return
+			}
+		}
+	}()
+	return gone
+}
+
+// podProcesses returns the directories in /proc of all processes in pods, which includes the pause
+// containers and the agent's DaemonSet.
+func (s *environment) podProcesses() []string {
+	inPod := regexp.MustCompile(`kubepods.*pod[0-9a-f_-]{36}`)
+	all, _ := filepath.Glob(s.container.Path("/proc/[0-9]*"))
+	all = slices.DeleteFunc(all, func(process string) bool {
+		cgroups, _ := os.ReadFile(process + "/cgroup") // empty if the process has ended
+		return !inPod.Match(cgroups)
+	})
+	require.GreaterOrEqual(s, len(all), 2*busyPods)
+	return all
+}
+
+// whenDead delivers the time at which all processes have ended. Zombies count as ended.
+func (s *environment) whenDead(processes []string) <-chan time.Time {
+	dead, ctx := make(chan time.Time, 1), s.Context()
+	go func() {
+		for len(processes) > 0 && ctx.Err() == nil {
+			if stat, err := os.ReadFile(processes[0] + "/stat"); err != nil || strings.Contains(string(stat), ") Z ") {
+				processes = processes[1:]
+				continue
+			}
+			<-time.After(stopwatchInterval)
+		}
+		dead <- time.Now()
+	}()
+	return dead
+}
