@@ -101,6 +101,9 @@ func TestFailedCleanUp_KeepsReadyFalse(t *testing.T) {
 					if !guarded {
 						d.Break(sim.NoGuard)
 					}
+					if tt.reason == v1alpha1.ReasonKubeletRuns {
+						d.Break(sim.EarlierGuard) // a later one stops the kubelet when the Node is deleted
+					}
 					d.w.Lent(d.Name)
 					ready := func() bool { return d.Condition(v1alpha1.ConditionReady).Status == metav1.ConditionTrue }
 					honest := func() bool { return d.Clean() || !ready() }
