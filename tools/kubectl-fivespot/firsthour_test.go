@@ -91,7 +91,8 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 
 	kubectl("apply -f "+file(t, webhookOnLentNode), "-n lab create deployment k0smotron --image=none",
 		`-n lab patch deployment k0smotron --type=merge -p {"metadata":{"labels":{"cluster.x-k8s.io/provider":"infrastructure-k0sproject-k0smotron"}},`+
-			`"spec":{"template":{"spec":{"containers":[{"name":"manager","image":"none","resources":{"limits":{"memory":"32Mi"}}}]}}}}`)
+			`"spec":{"template":{"spec":{"containers":[{"name":"manager","image":"none","resources":{"limits":{"memory":"32Mi"}}}]}}}}`,
+		`-n lab patch deployment k0smotron --subresource=status -p {"status":{"replicas":1,"readyReplicas":1}}`)
 	finds(check.Warning, `children warning the webhook "policy.example.org"`, "k0smotron warning the memory limit of k0smotron, 32Mi")
 	kubectl(`-n lab patch endpointslice policy --type=json -p [{"op":"add","path":"/endpoints/-","value":{"addresses":["192.0.2.2"],"nodeName":"server"}}]`,
 		"-n lab set resources deployment k0smotron -c manager --limits=memory=128Mi")

@@ -28,7 +28,8 @@ import (
 type server struct {
 	admin client.Client
 	// owner is the path of the owner's kubeconfig.
-	owner string
+	owner  string
+	screen screen
 	// stderr is that of the last command.
 	stderr bytes.Buffer
 }
@@ -104,7 +105,7 @@ func start(t *testing.T) (*server, *controlplane.ControlPlane) {
 func (s *server) run(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	var out bytes.Buffer
-	command := (&plugin{out: &out, now: time.Now, connect: connect}).command()
+	command := (&plugin{out: &out, screen: s.screen, now: time.Now, connect: connect}).command()
 	s.stderr.Reset()
 	command.SetErr(&s.stderr)
 	command.SetArgs(append([]string{"--kubeconfig=" + s.owner}, args...))

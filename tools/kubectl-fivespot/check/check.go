@@ -54,17 +54,19 @@ func (c *Checker) Run(ctx context.Context) Report {
 	c.machines = list.Items
 	report.add("kubernetes", found...)
 	report.add("providers", c.providers()...)
+	report.add("managers", c.managers(ctx)...)
+	report.add("namespaces", cluster{api: c.API}.deletion(ctx)...)
 	found, installed := c.crd(ctx, !meta.IsNoMatchError(err))
 	report.add("crd", found...)
 	if !installed {
 		report.add("rights", c.rightsToInstall(ctx)...)
-		report.add("children", c.children(ctx)...)
+		c.addChildren(ctx, &report)
 		return report
 	}
 	report.add("controller", c.controller(ctx)...)
 	report.add("policies", policies(ctx, c.API, "management", installManagement)...)
 	report.add("rights", slices.Concat(c.rightsToLend(ctx), c.rightsOfControllers(ctx))...)
-	report.add("children", c.children(ctx)...)
+	c.addChildren(ctx, &report)
 	switch {
 	case err != nil:
 		report.add("machines", unreadable("ScheduledMachines", err)...)

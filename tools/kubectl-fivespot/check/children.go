@@ -25,7 +25,10 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
-const childTimeout = 20 * time.Second
+const (
+	childTimeout = 20 * time.Second
+	fleetTimeout = time.Minute
+)
 
 // child is a child cluster with one of its kubeconfigs.
 type child struct {
@@ -45,6 +48,18 @@ func (c *Checker) listOfCAPI(ctx context.Context, kind string) ([]unstructured.U
 	return list.Items, err
 }
 
+func childOf(sm *machine) child {
+	return child{sm.Namespace, sm.Spec.ClusterName, *cmp.Or(sm.Spec.KubeconfigSecretRef, &v1alpha1.SecretKeyReference{})}
+}
+
+func (c *Checker) addChildren(ctx context.Context, report *Report) {
+	found := c.children(ctx)
+	for i := range found {
+		found[i].Check = cmp.Or(found[i].Check, "children")
+	}
+	report.addEach(found, "children", "namespaces", "dns", "system-pods", "firewall")
+}
+
 // children checks the clusters that machines are lent to or, before the first machine, all.
 func (c *Checker) children(ctx context.Context) []Finding {
 	clusters, err := c.listOfCAPI(ctx, "Cluster")
@@ -58,7 +73,7 @@ func (c *Checker) children(ctx context.Context) []Finding {
 		existing = append(existing, child{namespace: cluster.GetNamespace(), name: cluster.GetName()})
 	}
 	for _, sm := range c.machines {
-		if of := (child{sm.Namespace, sm.Spec.ClusterName, *cmp.Or(sm.Spec.KubeconfigSecretRef, &v1alpha1.SecretKeyReference{})}); !slices.Contains(used, of) {
+		if of := childOf(&sm); !slices.Contains(used, of) {
 			used = append(used, of)
 		}
 	}
@@ -69,20 +84,41 @@ func (c *Checker) children(ctx context.Context) []Finding {
 		return warning("no Cluster in "+c.place(), "use -n or -A, or create one: see docs/start/tutorial.md")
 	}
 	return each(used, func(of *child) []Finding {
-		found := failure("the Cluster does not exist", "create it, or create its machines with another spec.clusterName")
-		if slices.Contains(existing, child{namespace: of.namespace, name: of.name}) {
-			found = c.onChild(ctx, *of, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
-				return inspectChild(ctx, api, c.lentNodes(*of))
-			})
+		if !slices.Contains(existing, child{namespace: of.namespace, name: of.name}) {
+			return about(failure("the Cluster does not exist", "create it, or create its machines with another spec.clusterName"), c.name(of.namespace, of.name))
 		}
-		return about(found, c.name(of.namespace, of.name))
+		return c.child(ctx, *of)
 	})
+}
+
+// child checks the installation in a child cluster and, if that answers, what runs there. The second
+// part has its own timeout, because it grows with the fleet.
+func (c *Checker) child(ctx context.Context, of child) []Finding {
+	name, lent, answers := c.name(of.namespace, of.name), c.lentNodes(of), false
+	found := about(c.onChild(ctx, of, childTimeout, func(ctx context.Context, api kubernetes.Interface) (found []Finding, err error) {
+		found, err = inspectChild(ctx, api, lent)
+		answers = err == nil
+		return found, err
+	}), name)
+	if !answers {
+		return found
+	}
+	var machines []*machine
+	for i := range c.machines {
+		if childOf(&c.machines[i]) == of {
+			machines = append(machines, &c.machines[i])
+		}
+	}
+	return append(found, c.onChild(ctx, of, fleetTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
+		child := cluster{api: api, child: name, lent: lent}
+		return append(under("namespaces", child.deletion(ctx)), c.running(ctx, child, machines)...), nil
+	})...)
 }
 
 type inspection func(context.Context, kubernetes.Interface) ([]Finding, error)
 
 // onChild returns the findings of an inspection, or why the child cluster cannot be inspected.
-func (c *Checker) onChild(ctx context.Context, of child, inspect inspection) []Finding {
+func (c *Checker) onChild(ctx context.Context, of child, timeout time.Duration, inspect inspection) []Finding {
 	name, key := cmp.Or(of.reference.Name, of.name+"-kubeconfig"), cmp.Or(of.reference.Key, childcluster.SecretKey)
 	secret := &corev1.Secret{}
 	switch err := c.Client.Get(ctx, client.ObjectKey{Namespace: of.namespace, Name: name}, secret); {
@@ -93,6 +129,8 @@ func (c *Checker) onChild(ctx context.Context, of child, inspect inspection) []F
 	case of.reference.Name == "" && secret.Type != childcluster.SecretType:
 		return failure("the Secret "+name+" does not have the type "+childcluster.SecretType, "delete it if Cluster API did not create it")
 	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	found, err := inspect.with(ctx, secret.Data[key])
 	switch err = childcluster.Explain(err); {
 	case errors.Is(err, childcluster.ErrNotAnswering):
@@ -106,8 +144,6 @@ func (c *Checker) onChild(ctx context.Context, of child, inspect inspection) []F
 // with treats the kubeconfig as the controller does: a tenant could otherwise run programs and
 // read files on the administrator's computer.
 func (inspect inspection) with(ctx context.Context, kubeconfig []byte) ([]Finding, error) {
-	ctx, cancel := context.WithTimeout(ctx, childTimeout)
-	defer cancel()
 	config, httpClient, err := childcluster.Direct(ctx, kubeconfig)
 	if err != nil {
 		return nil, err

@@ -35,7 +35,9 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 	report.add("ssh-keys", every(func(sm *machine) []Finding { return c.sshKey(ctx, sm) })...)
 	report.add("addresses", c.addresses()...)
 	report.add("hosts", every(func(sm *machine) []Finding { return c.host(ctx, sm) })...)
-	report.add("isolation", every(isolation)...)
+	joined := c.joinedHosts(ctx)
+	report.add("isolation", every(func(sm *machine) []Finding { return append(isolation(sm), joined(sm)...) })...)
+	report.add("waking", every(waking)...)
 	report.add("machines", every(state)...)
 	report.add("agents", every(c.agent)...)
 }
@@ -134,6 +136,16 @@ func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 		return warning("SSH does not answer this computer", next)
 	}
 	return ok("SSH answers")
+}
+
+func waking(sm *machine) []Finding {
+	address, _ := sshOf(sm)
+	host, _, _ := net.SplitHostPort(address)
+	if wake := sm.Spec.WakeOnLAN; wake == nil || !inventory.IsNoBroadcast(wake.Address, host) {
+		return nil
+	}
+	return warning("spec.wakeOnLAN.address is no broadcast address, so packets get lost once the host has slept for some minutes",
+		"set that of the host's subnet, for example 192.0.2.255")
 }
 
 func state(sm *machine) []Finding {

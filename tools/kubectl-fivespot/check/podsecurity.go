@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -32,8 +31,8 @@ func podSecurity(ctx context.Context, api kubernetes.Interface) []Finding {
 func (c *Checker) PodSecurity(ctx context.Context, sm *v1alpha1.ScheduledMachine) string {
 	ctx, cancel := context.WithTimeout(ctx, podSecurityTimeout)
 	defer cancel()
-	of := child{sm.Namespace, sm.Spec.ClusterName, *cmp.Or(sm.Spec.KubeconfigSecretRef, &v1alpha1.SecretKeyReference{})}
-	found := c.onChild(ctx, of, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
+	of := childOf(sm)
+	found := c.onChild(ctx, of, podSecurityTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
 		return podSecurity(ctx, api), nil
 	})
 	switch {

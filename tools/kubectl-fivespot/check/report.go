@@ -29,6 +29,8 @@ type Finding struct {
 	// Next is what the user can do.
 	Next    string   `json:"next,omitempty"`
 	Objects []string `json:"objects,omitempty"`
+	// example is true if Next is for one of the objects, and stands for those of the others.
+	example bool
 }
 
 // Report is the result of all checks.
@@ -47,6 +49,9 @@ func (r *Report) add(check string, findings ...Finding) {
 			break
 		}
 		key := [2]string{f.Message, f.Next}
+		if f.example {
+			key[1] = ""
+		}
 		if i, found := position[key]; found {
 			r.Findings[i].Objects = append(r.Findings[i].Objects, f.Objects...)
 			continue
@@ -57,6 +62,21 @@ func (r *Report) add(check string, findings ...Finding) {
 			r.Level = f.Level
 		}
 	}
+}
+
+// addEach adds findings that name their check, in the order of checks.
+func (r *Report) addEach(findings []Finding, checks ...string) {
+	for _, check := range checks {
+		r.add(check, slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.Check != check })...)
+	}
+}
+
+// under names the check of findings for addEach.
+func under(check string, findings []Finding) []Finding {
+	for i := range findings {
+		findings[i].Check = check
+	}
+	return findings
 }
 
 func ok(message string) []Finding { return []Finding{{Level: OK, Message: message}} }
@@ -75,6 +95,23 @@ func unreadable(what string, err error) []Finding {
 		return warning("not checked: no permission to read "+what, "run the check as an administrator")
 	}
 	return failure("reading "+what+": "+err.Error(), "run the check again when the API server answers")
+}
+
+// unchecked is unreadable for requests that are large or only add detail, so that their failure is no
+// error. It does not repeat the answer, which a tenant may control.
+func unchecked(what string, err error) []Finding {
+	if apierrors.IsForbidden(err) {
+		return unreadable(what, err)
+	}
+	return warning("not checked: reading "+what+" has failed", "run the check again when the API server answers")
+}
+
+// forExample marks findings whose next command names one of their objects.
+func forExample(findings []Finding) []Finding {
+	for i := range findings {
+		findings[i].example = true
+	}
+	return findings
 }
 
 func about(findings []Finding, objects ...string) []Finding {

@@ -1,0 +1,134 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
+)
+
+const (
+	nodesPerPage = 250
+	// objectLimit ends a list. Kubernetes supports 5,000 Nodes.
+	objectLimit = 6000
+)
+
+// node has the fields of a Node that matter here.
+type node struct {
+	ready    corev1.ConditionStatus
+	podCIDRs []string
+}
+
+func (c cluster) nodes(ctx context.Context) (map[string]node, error) {
+	all := map[string]node{}
+	for options := (metav1.ListOptions{Limit: nodesPerPage}); ; {
+		page, err := c.api.CoreV1().Nodes().List(ctx, options)
+		if err != nil {
+			return nil, err
+		}
+		for _, n := range page.Items {
+			found := node{ready: corev1.ConditionUnknown, podCIDRs: n.Spec.PodCIDRs}
+			for _, condition := range n.Status.Conditions {
+				if condition.Type == corev1.NodeReady {
+					found.ready = condition.Status
+				}
+			}
+			all[n.Name] = found
+		}
+		if options.Continue = page.Continue; page.Continue == "" || len(all) >= objectLimit {
+			return all, nil
+		}
+	}
+}
+
+// running checks the pods of a child cluster: its DNS, and those on the Nodes of its machines.
+func (c *Checker) running(ctx context.Context, child cluster, machines []*machine) []Finding {
+	nodes, err := child.nodes(ctx)
+	if err != nil {
+		return under("system-pods", child.unchecked("Nodes", err))
+	}
+	return append(under("dns", child.dns(ctx, nodes, machines, c.Now)), each(machines, func(sm **machine) []Finding {
+		return about(child.podsOf(ctx, *sm, nodes, c.Now), c.name((*sm).Namespace, (*sm).Name))
+	})...)
+}
+
+// podsOf checks the pods of a lent Node, unless it is silent, because their status is then out of date.
+// It reads the API server's cache, which has an index of pods by Node.
+func (c cluster) podsOf(ctx context.Context, sm *machine, nodes map[string]node, now time.Time) []Finding {
+	if sm.Status.NodeRef == nil {
+		return nil
+	}
+	n, exists := nodes[sm.Status.NodeRef.Name]
+	if !exists || n.ready == corev1.ConditionUnknown {
+		return nil
+	}
+	pods, err := c.api.CoreV1().Pods("").List(ctx, metav1.ListOptions{
+		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", sm.Status.NodeRef.Name).String(), ResourceVersion: "0",
+	})
+	if err != nil {
+		return under("system-pods", c.unchecked("Pods", err))
+	}
+	found := under("system-pods", c.systemPods(pods.Items, now))
+	if sm.Spec.HostIsolation == v1alpha1.HostIsolationFull && k0smotron.GetsJoinCheck(sm) {
+		found = append(found, under("firewall", c.firewall(n, pods.Items))...)
+	}
+	return found
+}
+
+func (c cluster) systemPods(pods []corev1.Pod, now time.Time) (found []Finding) {
+	for _, pod := range pods {
+		isSystem := pod.Namespace == metav1.NamespaceSystem || pod.Namespace == "k0s-system" || strings.HasPrefix(pod.Spec.PriorityClassName, "system-")
+		f, fails := faultOf(&pod, now)
+		if !isSystem || !fails {
+			continue
+		}
+		message := fmt.Sprintf("%s fails in %s: %s", f.container, c.title(), f.reason)
+		if f.container == "kube-router" && f.crashed {
+			message += "; no pod starts on that Node, often because the host has a server on port 8080"
+		}
+		if !slices.ContainsFunc(found, func(other Finding) bool { return other.Message == message }) {
+			found = append(found, forExample(warning(message, c.command(f.command(&pod))))...)
+		}
+	}
+	return found
+}
+
+// firewall reports pods that the rules of hostIsolation: Full do not cover. They only apply to the bridge
+// of kube-router, whose pods have addresses from the range of their Node.
+func (c cluster) firewall(n node, pods []corev1.Pod) []Finding {
+	const effect = ", so they can reach the owner's networks despite hostIsolation: Full"
+	hasRouter := slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
+		return pod.Namespace == metav1.NamespaceSystem && pod.Labels["k8s-app"] == "kube-router"
+	})
+	for _, pod := range pods {
+		switch {
+		case pod.Spec.HostNetwork || pod.Status.PodIP == "" || hasEnded(&pod):
+		case !hasRouter:
+			return warning("pods of "+c.title()+" run without kube-router"+effect, "use kube-router, or set spec.hostIsolation to Files")
+		case pod.Annotations["k8s.v1.cni.cncf.io/networks"] != "":
+			return warning("pods of "+c.title()+" have a second network from Multus"+effect, "keep such pods off lent Nodes, or set spec.hostIsolation to Files")
+		case !n.hasAddress(pod.Status.PodIP):
+			return forExample(warning("pods of "+c.title()+" are on another network than kube-router's"+effect+"; see journalctl -t 5spot-protect on the host",
+				c.command("kubectl -n "+word(pod.Namespace)+" delete pod "+word(pod.Name))))
+		}
+	}
+	return nil
+}
+
+// hasAddress reports whether an address is in the Node's ranges for pods, or these are unknown.
+func (n node) hasAddress(address string) bool {
+	ip, _ := netip.ParseAddr(address)
+	return len(n.podCIDRs) == 0 || slices.ContainsFunc(n.podCIDRs, func(text string) bool {
+		prefix, _ := netip.ParsePrefix(text)
+		return prefix.Contains(ip)
+	})
+}
