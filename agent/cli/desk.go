@@ -30,9 +30,12 @@ func describeDesk(p desk.Presence, lendWhileLocked bool) string {
 	if lendWhileLocked && p.State == desk.Locked {
 		programs = "listed programs that ran at the join do not count"
 	}
-	if p.OnBattery {
+	switch {
+	case p.OnBattery:
 		sleep += ", because it runs on battery"
-	} else if p.StaysAwake() {
+	case p.HasBattery:
+		sleep += ", because it has a battery"
+	case p.StaysAwake():
 		sleep = "the machine stays awake while it is lent"
 	}
 	return p.String() + "; " + programs + "; " + sleep

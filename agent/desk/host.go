@@ -69,7 +69,7 @@ func (h Host) read(ctx context.Context, bus *dbus.Conn) Presence {
 		return unknown(err)
 	}
 	p := PresenceOf(sessions, h.provider())
-	p.OnBattery = h.onBattery()
+	p.HasBattery, p.OnBattery = h.hasBattery(), h.onBattery()
 	return p
 }
 
@@ -121,14 +121,24 @@ func (h Host) provider() Login {
 	return Login{}
 }
 
+// powerSupplies returns the directories of the host's own supplies, without that of a mouse.
+func (h Host) powerSupplies() []string {
+	supplies, _ := filepath.Glob(filepath.Join(h.Root, "/sys/class/power_supply/*")) // the pattern is valid
+	return slices.DeleteFunc(supplies, func(s string) bool { return content(s, "scope") == "Device" })
+}
+
+func (h Host) hasBattery() bool {
+	return slices.ContainsFunc(h.powerSupplies(), func(s string) bool { return content(s, "type") == "Battery" })
+}
+
 // onBattery reports whether the host discharges a battery of its own, like on_battery in prepare.sh.
 func (h Host) onBattery() bool {
-	supplies, _ := filepath.Glob(filepath.Join(h.Root, "/sys/class/power_supply/*")) // the pattern is valid
+	supplies := h.powerSupplies()
 	mains := slices.ContainsFunc(supplies, func(s string) bool {
 		return strings.HasPrefix(filepath.Base(s), "A") && content(s, "online") == "1"
 	})
 	return !mains && slices.ContainsFunc(supplies, func(s string) bool {
-		return content(s, "scope") != "Device" && content(s, "type") != "USB" && content(s, "status") == "Discharging"
+		return content(s, "type") != "USB" && content(s, "status") == "Discharging"
 	})
 }
 

@@ -46,32 +46,52 @@ type Presence struct {
 	// Error is the cause of Unknown.
 	Error string `json:"error,omitempty"`
 	// Away is true if every session is locked or idle, or there is none.
-	Away      bool `json:"away"`
+	Away       bool `json:"away"`
+	HasBattery bool `json:"hasBattery"`
+	// OnBattery is also true while an uninterruptible power supply discharges.
 	OnBattery bool `json:"onBattery"`
 }
 
 // PresenceOf summarizes sessions.
 func PresenceOf(sessions []Session, provider Login) Presence {
-	people := slices.DeleteFunc(slices.Clone(sessions), func(s Session) bool { return s.Closing || !strings.HasPrefix(s.Class, "user") })
-	// The owner may use the same account as k0smotron. Then only the address distinguishes them.
-	shared := slices.ContainsFunc(people, func(s Session) bool { return !s.Remote && s.User == provider.User })
-	people = slices.DeleteFunc(people, func(s Session) bool {
-		return s.Remote && s.User == provider.User && (!shared || s.Host == provider.Host)
-	})
-	p := Presence{State: Locked, Away: !slices.ContainsFunc(people, func(s Session) bool { return s.Remote || !s.Locked && !s.Idle })}
+	var local, remote []Session
+	for _, s := range sessions {
+		switch {
+		case s.Closing || !strings.HasPrefix(s.Class, "user"):
+		case s.Remote:
+			remote = append(remote, s)
+		default:
+			local = append(local, s)
+		}
+	}
+	loggedIn := slices.ContainsFunc(remote, func(s Session) bool { return mayBeOwner(s, local, provider) })
+	inUse := slices.ContainsFunc(local, func(s Session) bool { return !s.Locked && !s.Idle })
+	p := Presence{State: Locked, Away: !loggedIn && !inUse}
 	switch {
-	case len(people) == 0:
-		p.State = NoSessions
-	case slices.ContainsFunc(people, func(s Session) bool { return !s.Remote && !s.Locked }):
+	case slices.ContainsFunc(local, func(s Session) bool { return !s.Locked }):
 		p.State = Unlocked
-	case slices.ContainsFunc(people, func(s Session) bool { return s.Remote }):
+	case loggedIn:
 		p.State = RemoteLogin
+	case len(local) == 0:
+		p.State = NoSessions
 	}
 	return p
 }
 
-// StaysAwake reports whether a lent host is kept from suspending.
-func (p Presence) StaysAwake() bool { return p.Away && !p.OnBattery }
+// mayBeOwner reports whether a remote login may be that of the owner, and not of a backup or of
+// k0smotron. The owner is a user with a local session, or any user if there is none.
+func mayBeOwner(login Session, local []Session, provider Login) bool {
+	if len(local) == 0 {
+		return login.User != provider.User
+	}
+	// The owner may use the same account as k0smotron. Then only the address distinguishes them.
+	seated := slices.ContainsFunc(local, func(s Session) bool { return s.User == login.User })
+	return seated && provider != Login{login.User, login.Host}
+}
+
+// StaysAwake reports whether a lent host is kept from suspending. A laptop never is, because under
+// KDE the lock would also keep it running when its lid is closed.
+func (p Presence) StaysAwake() bool { return p.Away && !p.HasBattery && !p.OnBattery }
 
 // Reason returns the reason of a request for a program that was tolerated until now. It is empty
 // without an unlock or a login.

@@ -12,7 +12,8 @@ import (
 	"5spot.finos.org/node-reclaim/agent/latest"
 )
 
-// retryInterval is the time between two attempts while the bus or logind does not answer.
+// retryInterval is the time between two attempts while the bus or logind does not answer, and between
+// two reads while only a session keeps a lent host from taking the lock.
 const retryInterval = 30 * time.Second
 
 // Watcher follows the signals of logind, and holds the inhibitor lock. It logs no change of the
@@ -22,6 +23,7 @@ type Watcher struct {
 	log     *slog.Logger
 	changes latest.Value[Presence]
 	lends   latest.Value[bool]
+	after   func(time.Duration) <-chan time.Time
 
 	// Only the goroutine of Run uses these fields.
 	presence Presence
@@ -33,7 +35,7 @@ type Watcher struct {
 
 // NewWatcher returns a Watcher. Call Run to start it.
 func NewWatcher(host Host, log *slog.Logger) *Watcher {
-	return &Watcher{host: host, log: log, changes: latest.New[Presence](), lends: latest.New[bool]()}
+	return &Watcher{host: host, log: log, changes: latest.New[Presence](), lends: latest.New[bool](), after: time.After}
 }
 
 // Changes delivers the Presence soon after Run starts, and then each change.
@@ -54,7 +56,7 @@ func (w *Watcher) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(retryInterval):
+		case <-w.after(retryInterval):
 		}
 	}
 }
@@ -99,8 +101,10 @@ func subscribe(ctx context.Context, bus *dbus.Conn) (<-chan *dbus.Signal, error)
 // await waits for a reason to read again. It returns false when the connection has ended.
 func (w *Watcher) await(signals <-chan *dbus.Signal) bool {
 	var retry <-chan time.Time
-	if w.presence.State == Unknown {
-		retry = time.After(retryInterval)
+	// logind sends no signal for a logout that leaves a process.
+	awaitsLogout := w.lent && !w.presence.Away && !w.presence.HasBattery
+	if w.presence.State == Unknown || awaitsLogout {
+		retry = w.after(retryInterval)
 	}
 	select {
 	case <-retry:

@@ -2,7 +2,6 @@ package desk
 
 import (
 	"bufio"
-	"context"
 	"io"
 	"log/slog"
 	"os"
@@ -42,8 +41,8 @@ func privateBus(t *testing.T) (address string, stop func()) {
 
 // fakeLogind has one graphical session, and one that has ended since it was listed.
 type fakeLogind struct {
-	bus    *dbus.Conn
-	locked atomic.Bool
+	bus             *dbus.Conn
+	locked, closing atomic.Bool
 	// locks delivers both ends of the pipe of each inhibitor lock.
 	locks chan [2]*os.File
 }
@@ -74,7 +73,8 @@ func startLogind(t *testing.T, host Host) *fakeLogind {
 	}, logindPath, logind+".Manager"))
 	for path, getAll := range map[dbus.ObjectPath]func(string) (map[string]any, *dbus.Error){
 		sessionPath: func(string) (map[string]any, *dbus.Error) {
-			return map[string]any{"Name": "ada", "Class": "user", "Type": "wayland", "LockedHint": l.locked.Load()}, nil
+			state := map[bool]string{true: "closing", false: "active"}[l.closing.Load()]
+			return map[string]any{"Name": "ada", "Class": "user", "Type": "wayland", "State": state, "LockedHint": l.locked.Load()}, nil
 		},
 		sessionPath + "0": func(string) (map[string]any, *dbus.Error) {
 			return nil, dbus.NewError("org.freedesktop.DBus.Error.UnknownObject", nil)
@@ -111,14 +111,31 @@ func requireReleased(t *testing.T, lock [2]*os.File) {
 	require.ErrorIs(t, err, io.EOF)
 }
 
+func run(t *testing.T, w *Watcher) {
+	done := make(chan struct{})
+	go func() { defer close(done); w.Run(t.Context()) }()
+	t.Cleanup(func() { <-done })
+}
+
+func TestWatcher_TakesTheLockAfterALogoutWithoutASignal(t *testing.T) {
+	address, _ := privateBus(t)
+	host := Host{Root: t.TempDir(), Bus: address}
+	l, w := startLogind(t, host), NewWatcher(host, slog.New(slog.DiscardHandler))
+	w.after = func(time.Duration) <-chan time.Time {
+		l.closing.Store(true)
+		return time.After(0)
+	}
+	w.SetLent(true)
+	run(t, w)
+	receive(t, l.locks)
+	require.Equal(t, Presence{State: NoSessions, Away: true}, receive(t, w.Changes()))
+}
+
 func TestWatcher_FollowsLogindAndInhibitsSleepWhileLentAndAway(t *testing.T) {
 	address, stopBus := privateBus(t)
 	host := Host{Root: t.TempDir(), Bus: address}
 	w := NewWatcher(host, slog.New(slog.DiscardHandler))
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan struct{})
-	go func() { defer close(done); w.Run(ctx) }()
-	defer func() { cancel(); <-done }()
+	run(t, w)
 	require.Contains(t, receive(t, w.Changes()).String(), "logind does not answer: listing the sessions")
 
 	l := startLogind(t, host)
@@ -140,9 +157,9 @@ func TestWatcher_FollowsLogindAndInhibitsSleepWhileLentAndAway(t *testing.T) {
 
 	lock(true)
 	held = receive(t, l.locks)
-	systemdnode.WriteFiles(t, host.Root, map[string]string{"sys/class/power_supply/BAT0/status": "Discharging\n"})
+	systemdnode.WriteFiles(t, host.Root, map[string]string{"sys/class/power_supply/BAT0/type": "Battery\n"})
 	l.signal(t, "/org/freedesktop/UPower")
-	require.True(t, receive(t, w.Changes()).OnBattery)
+	require.Equal(t, Presence{State: Locked, Away: true, HasBattery: true}, receive(t, w.Changes()))
 	requireReleased(t, held)
 
 	stopBus()
@@ -155,12 +172,14 @@ func TestHost_ReadsTheLoginAndThePowerSupplies(t *testing.T) {
 	const supplies = "sys/class/power_supply/"
 	systemdnode.WriteFiles(t, host.Root, map[string]string{
 		recordPath:                "token /etc/k0s.token\nlogin deploy 10.0.0.1\nmachine ws-1\n",
-		supplies + "mouse/status": "Discharging\n", supplies + "mouse/scope": "Device\n",
+		supplies + "mouse/status": "Discharging\n", supplies + "mouse/scope": "Device\n", supplies + "mouse/type": "Battery\n",
 	})
 	require.Equal(t, Login{"deploy", "10.0.0.1"}, host.provider())
 	require.False(t, host.onBattery())
-	systemdnode.WriteFiles(t, host.Root, map[string]string{supplies + "BAT0/status": "Discharging\n"})
+	require.False(t, host.hasBattery())
+	systemdnode.WriteFiles(t, host.Root, map[string]string{supplies + "BAT0/status": "Discharging\n", supplies + "BAT0/type": "Battery\n"})
 	require.True(t, host.onBattery())
 	systemdnode.WriteFiles(t, host.Root, map[string]string{supplies + "AC/online": "1\n"})
 	require.False(t, host.onBattery())
+	require.True(t, host.hasBattery())
 }

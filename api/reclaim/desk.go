@@ -10,6 +10,6 @@ const ConfigLendWhileLocked = "# lend-while-locked: true"
 const (
 	// ReasonUnlocked means that a local session was unlocked, or a new one was opened.
 	ReasonUnlocked = "desk-in-use: unlocked session"
-	// ReasonRemoteLogin means that a user has logged in over the network.
+	// ReasonRemoteLogin means that the user of a local session has logged in over the network.
 	ReasonRemoteLogin = "desk-in-use: remote login"
 )

@@ -32,9 +32,15 @@ desk_obstacle() {
           print "login " user " " host >>data
         } else remote[i]
       }
-      for (i in remote) if (s[i, "Name"] != user || (user in seated) && s[i, "RemoteHost"] != host) others++
+      # The owner is a user with a local session, or any user if there is none. A backup has none.
+      for (i in remote) {
+        name = s[i, "Name"]
+        if (name in seated) {
+          if (name != user || s[i, "RemoteHost"] != host) owners++
+        } else if (!locked && name != user) owners++
+      }
       if (unlocked) print "a session is unlocked, or its screen locker does not set LockedHint"
-      else if (others) print "a user is logged in over the network"
+      else if (owners) print "a user is logged in over the network"
       else if (!locked) print "logind has no session of a user"
     }' || echo "the sessions cannot be read"
 }
