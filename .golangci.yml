@@ -71,7 +71,7 @@ linters:
               desc: the agent and the controller share the contract in api/reclaim, nothing else
         pure: # pure functions: no I/O; the current time is an argument
           list-mode: lax
-          files: ["**/agent/match/*.go", "**/controller/schedule/*.go", "**/controller/repair/*.go", "**/controller/k0smotron/*.go", "**/controller/capi/*.go", "!**/controller/capi/{client,deletion,discover}.go", "!$test"]
+          files: ["**/agent/match/*.go", "**/controller/schedule/*.go", "**/controller/repair/*.go", "**/controller/waking/*.go", "**/controller/k0smotron/*.go", "**/controller/capi/*.go", "!**/controller/capi/{client,deletion,discover}.go", "!$test"]
           deny:
             - pkg: k8s.io/client-go
               desc: a pure package has no client

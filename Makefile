@@ -104,7 +104,7 @@ test-unit: ## Run the tests that need neither root nor a control plane; Go cache
 
 .PHONY: test
 test: controlplane$(node) ## Run every test; the last line is the total
-	@hack/need.sh dash busybox dbus-daemon
+	@hack/need.sh dash busybox dbus-daemon ip:iproute2 sysctl:procps
 	@hack/test.sh
 
 .PHONY: month

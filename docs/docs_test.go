@@ -131,7 +131,7 @@ func TestLinks_Resolve(t *testing.T) {
 func TestReleasedPaths_LeadToTheirText(t *testing.T) {
 	for path, text := range map[string]string{
 		"agent.md": "reference/agent.md", "api.md": "reference/api.md", "isolation.md": "concepts/hosts.md#isolation",
-		"node-agent.md": "reference/agent.md#the-daemonset", "offline.md": "guides/offline.md",
+		"night.md": "guides/night.md#wake-hosts", "node-agent.md": "reference/agent.md#the-daemonset", "offline.md": "guides/offline.md",
 		"recovery.md": "reference/agent.md#no-agent-no-pods", "schedules.md": "guides/schedules.md",
 		"tutorial.md": "start/tutorial.md", "versions.md": "guides/versions.md",
 	} {

@@ -9,6 +9,13 @@ const ConditionWakeFailed = "WakeFailed"
 // ReasonHostStaysSilent is the reason of the condition WakeFailed.
 const ReasonHostStaysSilent = "HostStaysSilent"
 
+// ConditionWakeSuspended, present while true: the host has refused to join because of
+// /etc/5spot/keep, and is not woken until it has joined again.
+const ConditionWakeSuspended = "WakeSuspended"
+
+// ReasonKeptByOwner is the reason of the condition WakeSuspended.
+const ReasonKeptByOwner = "KeptByOwner"
+
 // WakeOnLAN is the network card to wake, and where the packet for it is sent.
 type WakeOnLAN struct {
 	// macAddress is that of the host's wired network card, for example 3c:52:82:0a:1b:2c.
@@ -31,17 +38,18 @@ type WakeOnLAN struct {
 
 // WakeStatus is what decides when a host is woken.
 type WakeStatus struct {
-	// nextAt is when the next packets are sent. It is absent while the host answers.
+	// nextAt is when the next packets are sent or, with refused, when the refusal ends.
 	// +optional
 	NextAt *metav1.Time `json:"nextAt,omitempty"`
 	// attempts counts the attempts since the host last answered.
 	// +optional
 	Attempts int32 `json:"attempts,omitempty"`
-	// woken counts how often the host has answered after an attempt. Each time doubles the pause after
+	// woken counts how often the host has answered after an attempt. Each time doubles the delay after
 	// it is switched off again.
 	// +optional
 	Woken int32 `json:"woken,omitempty"`
-	// refused is true if the host has refused to join, and has not joined since. It is not woken.
+	// refused is true if the host is not woken because it has refused to join: until nextAt or, without
+	// that, until it has joined again.
 	// +optional
 	Refused bool `json:"refused,omitempty"`
 }

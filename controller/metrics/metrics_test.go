@@ -153,7 +153,13 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 		{Type: v1alpha1.ConditionHostNotClean, Reason: v1alpha1.ReasonKubeletRuns},
 		{Type: v1alpha1.ConditionSpotScheduleResolved, Status: metav1.ConditionFalse},
 		{Type: v1alpha1.ConditionSharedOutage, Status: metav1.ConditionTrue},
+		{Type: v1alpha1.ConditionWakeFailed, Status: metav1.ConditionTrue},
 	}})
+	expect(t, registry, "fivespot_wake_failed_machines", `
+		# HELP fivespot_wake_failed_machines Machines whose host does not answer after Wake-on-LAN packets.
+		# TYPE fivespot_wake_failed_machines gauge
+		fivespot_wake_failed_machines 1
+	`)
 	expect(t, registry, "fivespot_shared_outage_machines", `
 		# HELP fivespot_shared_outage_machines Machines that do not work for a cause that others share.
 		# TYPE fivespot_shared_outage_machines gauge

@@ -38,6 +38,8 @@ type Machine struct {
 	Outage bool
 	// Unresolved reports whether the schedule refers to a provider that gives no answer.
 	Unresolved bool
+	// WakeFailed reports whether the condition WakeFailed is True.
+	WakeFailed bool
 	// LentCores is the allocatable CPU of the Node while it takes pods.
 	LentCores float64
 }
@@ -49,6 +51,7 @@ const ArmingDelay = 2 * time.Minute
 func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
 	machine := Machine{Phase: status.Phase, Scheduled: status.InSchedule, Outage: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionSharedOutage)}
 	machine.Unresolved = meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionSpotScheduleResolved)
+	machine.WakeFailed = meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionWakeFailed)
 	if unclean := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostNotClean); unclean != nil {
 		machine.NotClean = unclean.Reason
 	}
@@ -79,6 +82,7 @@ func RegisterState(registry prometheus.Registerer, sources Sources) error {
 		broken:     gauge("broken_machines", "Machines that were replaced and do not work yet."),
 		unresolved: gauge("unresolved_schedules", "ScheduledMachines whose schedule provider gives no answer."),
 		outage:     gauge("shared_outage_machines", "Machines that do not work for a cause that others share."),
+		wakeFailed: gauge("wake_failed_machines", "Machines whose host does not answer after Wake-on-LAN packets."),
 		children:   gauge("child_clusters", "Child clusters of ScheduledMachines by state: connected or lost.", "state"),
 		leader:     gauge("leader", "1 on the leader, 0 on a standby replica."),
 		suspended:  gauge("eject_suspended", "1 while --suspend-eject suspends the removals that Nodes request."),
@@ -94,13 +98,13 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 }
 
 type stateCollector struct {
-	sources                                                                              Sources
-	machines, notClean, unarmed, broken, unresolved, outage, children, leader, suspended *prometheus.Desc
+	sources                                                                                          Sources
+	machines, notClean, unarmed, broken, unresolved, outage, wakeFailed, children, leader, suspended *prometheus.Desc
 }
 
 // Describe implements prometheus.Collector.
 func (c *stateCollector) Describe(to chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.unarmed, c.broken, c.unresolved, c.outage, c.children, c.leader, c.suspended} {
+	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.unarmed, c.broken, c.unresolved, c.outage, c.wakeFailed, c.children, c.leader, c.suspended} {
 		to <- desc
 	}
 }
@@ -111,7 +115,7 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(value), labels...)
 	}
 	counts, notClean := map[Machine]int{}, map[string]int{}
-	var unarmed, broken, unresolved, outage int
+	var unarmed, broken, unresolved, outage, wakeFailed int
 	for _, machine := range c.sources.Machines() {
 		if machine.Phase == "" {
 			machine.Phase = v1alpha1.PhasePending
@@ -120,10 +124,12 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 		notClean[machine.NotClean]++
 		unarmed, broken = unarmed+number(machine.Unarmed), broken+number(machine.Broken)
 		unresolved, outage = unresolved+number(machine.Unresolved), outage+number(machine.Outage)
+		wakeFailed += number(machine.WakeFailed)
 	}
 	send(c.unarmed, unarmed)
 	send(c.broken, broken)
 	send(c.outage, outage)
+	send(c.wakeFailed, wakeFailed)
 	send(c.unresolved, unresolved)
 	for _, reason := range []string{v1alpha1.ReasonHostSilent, v1alpha1.ReasonKubeletRuns, v1alpha1.ReasonHostCleansUp} {
 		send(c.notClean, notClean[reason], reason)

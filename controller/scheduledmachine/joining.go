@@ -71,7 +71,9 @@ func refusalMessage(reason k0smotron.JoinRefusalReason) string {
 // tries to join the host again.
 func (r *Reconciler) retryJoin(ctx context.Context, s *scope, object *unstructured.Unstructured) error {
 	last, err := time.Parse(time.RFC3339, object.GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
-	if recent := err == nil && s.now.Sub(last) < joinRetryInterval; recent || !r.Joins.mayRetry(s.now) {
+	recent := err == nil && s.now.Sub(last) < joinRetryInterval
+	woken := wakeRecord(&s.sm.Status).Attempts > 0 // it could fall asleep again while others go first
+	if hasTurn := !recent && r.Joins.mayRetry(s.now); !hasTurn && !woken {
 		return nil
 	}
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, object.GetUID(), v1alpha1.JoinAttemptAnnotation, s.now.UTC().Format(time.RFC3339))

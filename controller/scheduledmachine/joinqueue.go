@@ -22,6 +22,11 @@ const (
 	joinLimit = 5 * time.Minute
 	// retryBurst is the number of retries that may follow each other faster than one a second.
 	retryBurst = 30
+	// bootLimit is how long a host that was woken has a place in the queue before it answers.
+	bootLimit = 2 * time.Minute
+	// wakeRounds is how many times Limit hosts may be ahead of one that is woken. Even if each join takes
+	// joinLimit, its turn comes before a desktop suspends after 15 idle minutes.
+	wakeRounds = 2
 )
 
 // JoinQueue limits the number of hosts that the infrastructure provider sets up at the same time, so
@@ -34,6 +39,8 @@ type JoinQueue struct {
 	since map[types.NamespacedName]time.Time
 	// waiting has the machines that begin has refused, by priority and then by arrival.
 	waiting []turn
+	// booting has the hosts that were woken and have not called begin yet.
+	booting map[types.NamespacedName]time.Time
 	queue   queueing.Queue
 	retries *rate.Limiter
 }
@@ -60,6 +67,7 @@ func (j *JoinQueue) begin(name types.NamespacedName, priority int, now time.Time
 	if j.since == nil {
 		j.since = map[types.NamespacedName]time.Time{}
 	}
+	delete(j.booting, name)
 	maps.DeleteFunc(j.since, func(_ types.NamespacedName, since time.Time) bool { return now.Sub(since) > joinLimit })
 	if _, counted := j.since[name]; counted || j.Limit == 0 {
 		return true
@@ -76,6 +84,23 @@ func (j *JoinQueue) begin(name types.NamespacedName, priority int, now time.Time
 		return false
 	}
 	j.waiting, j.since[name] = slices.Delete(j.waiting, at, at+1), now
+	return true
+}
+
+// expect reports whether a host that is woken now gets its turn soon, and keeps a place for it if so.
+func (j *JoinQueue) expect(name types.NamespacedName, now time.Time) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.booting == nil {
+		j.booting = map[types.NamespacedName]time.Time{}
+	}
+	maps.DeleteFunc(j.booting, func(other types.NamespacedName, since time.Time) bool {
+		return other == name || now.Sub(since) > bootLimit
+	})
+	if j.Limit > 0 && len(j.waiting)+len(j.booting) >= wakeRounds*j.Limit {
+		return false
+	}
+	j.booting[name] = now
 	return true
 }
 

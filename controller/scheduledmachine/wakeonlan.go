@@ -4,115 +4,155 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"time"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/waking"
 )
 
-const (
-	// switchedOffDelay is how long a host is left off, because its owner may still be in the room. It
-	// doubles each time a host that was woken is switched off again.
-	switchedOffDelay, maxSwitchedOffDelay = 10 * time.Minute, 4 * time.Hour
-	// The pause after an attempt doubles from minWakeBackoff.
-	minWakeBackoff, maxWakeBackoff = 2 * time.Minute, time.Hour
-	// wakeFailedAttempts is the number of attempts without an answer that sets WakeFailed.
-	wakeFailedAttempts = 3
-)
-
-// wakeHost wakes a host that is due, if a step of its state has found it silent.
+// wakeHost applies the decision of package waking.
 func (r *Reconciler) wakeHost(ctx context.Context, s *scope) (wait, error) {
-	s.updateWakeRecord()
-	if s.sm.Status.Wake != nil && s.hasReadyNode() {
-		return wait{until: s.node.Since.Add(recoveryDelay)}, nil // the record then expires
-	}
-	if s.sm.Spec.WakeOnLAN == nil || !s.facts().due() || s.host.Waiting == "" {
+	if s.sm.Spec.WakeOnLAN == nil {
+		setWakeRecord(s, waking.Record{})
 		return wait{}, nil
 	}
-	record := cmp.Or(s.sm.Status.Wake, &v1alpha1.WakeStatus{})
-	s.sm.Status.Wake = record
-	if record.Refused {
-		return wait{}, nil
-	}
-	if next := s.nextWake(record); !s.reached(next) {
-		record.NextAt = new(metav1.NewTime(next).Rfc3339Copy())
-		return wait{until: next}, nil
-	}
-	if record.Attempts >= wakeFailedAttempts {
-		s.set(v1alpha1.ConditionWakeFailed, yes(v1alpha1.ReasonHostStaysSilent, wakeFailedMessage(s.sm.Spec.WakeOnLAN)))
-	}
-	record.NextAt = new(metav1.NewTime(s.after(doubled(minWakeBackoff, record.Attempts, maxWakeBackoff))).Rfc3339Copy())
-	record.Attempts++
-	if err := r.store(ctx, s); err != nil { // otherwise each retry of a failing write would send packets
+	decision, err := r.decideWake(ctx, s)
+	if err != nil {
 		return wait{}, err
 	}
-	// The error is only logged, because a tenant could learn about the network from it.
-	err := r.Hosts.Wake(ctx, s.sm.Spec.WakeOnLAN)
-	ctrl.LoggerFrom(ctx).Info("Waking the host", "attempt", record.Attempts, "error", err)
-	return wait{until: record.NextAt.Time}, nil
+	setWakeRecord(s, decision.Record)
+	if decision.Send {
+		if err := r.store(ctx, s); err != nil { // otherwise each retry of a failing write would send packets
+			return wait{}, err
+		}
+		// The error is only logged, because a tenant could learn about the network from it.
+		err := r.Hosts.Wake(ctx, s.sm.Spec.WakeOnLAN)
+		ctrl.LoggerFrom(ctx).Info("Waking the host", "attempt", decision.Record.Attempts, "error", err)
+	}
+	return wait{until: decision.RequeueAt}, nil
 }
 
-// nextWake returns the time of the next attempt. A new or changed spec is tried at once.
-func (s *scope) nextWake(record *v1alpha1.WakeStatus) time.Time {
-	switch {
-	case s.before.Status.ObservedGeneration != s.sm.Generation && (record.NextAt == nil || record.Attempts > 0):
-		return s.now
-	case record.NextAt != nil:
-		return record.NextAt.Time
+// decideWake collects the facts about other machines only if an attempt depends on them.
+func (r *Reconciler) decideWake(ctx context.Context, s *scope) (_ waking.Decision, err error) {
+	// Hundreds may wait in the join queue, and each has just answered.
+	queued, counted := r.Joins.state(key(s.sm))
+	if wantsHost(s) && !s.kubeletReports() && !queued && !counted {
+		if _, err := r.probeHost(ctx, s); err != nil {
+			return waking.Decision{}, err
+		}
 	}
-	silentSince := s.now
-	if s.node != nil && s.node.Silent && record.Woken == 0 && s.node.Since.Before(s.now) {
-		silentSince = s.node.Since
+	f, record := wakeFacts(s), wakeRecord(&s.sm.Status)
+	decision := waking.Decide(f, record, s.now)
+	if !decision.Send {
+		return decision, nil
 	}
-	return silentSince.Add(doubled(switchedOffDelay, record.Woken, maxSwitchedOffDelay))
+	if f.HeldElsewhere, err = r.isHeldElsewhere(ctx, s.sm); err != nil {
+		return waking.Decision{}, err
+	}
+	// Later attempts take no place, or hosts that never wake would delay the others.
+	if !f.HeldElsewhere && !f.Joined && decision.Record.Attempts == 1 {
+		f.QueueFull = !r.Joins.expect(key(s.sm), s.now)
+	}
+	return waking.Decide(f, record, s.now), nil
 }
 
-// updateWakeRecord records that the host answers, refuses or has joined. The record ends when the
-// schedule closes, or after a Node has been Ready for an hour. WakeFailed stays until the host
-// answers, so that it can be read in the morning.
-func (s *scope) updateWakeRecord() {
-	status, wanted := &s.sm.Status, s.sm.Spec.WakeOnLAN != nil
-	answers := s.host.Answers || s.hasReadyNode()
-	if !wanted || answers {
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionWakeFailed)
-	}
-	if !wanted || !status.InSchedule || s.wakeRecordExpired() {
-		status.Wake = nil
-		return
-	}
-	record := *cmp.Or(status.Wake, &v1alpha1.WakeStatus{})
-	if answers {
-		woken := record.Woken + min(record.Attempts, 1)
-		record = v1alpha1.WakeStatus{Woken: woken, Refused: s.wouldRefuseAgain(woken) || record.Refused && !s.facts().joined}
-	}
-	if status.Wake = nil; record != (v1alpha1.WakeStatus{}) {
-		status.Wake = &record
-	}
+// wantsHost reports whether the machine would be lent if its host were on.
+func wantsHost(s *scope) bool {
+	backsOff := s.condition(v1alpha1.ConditionReplacement).reason == v1alpha1.ReasonBackingOff
+	cannotJoin := s.machine == nil && (s.state() == stalled || backsOff)
+	return s.facts().due() && s.cluster != nil && !s.clusterDeleted() && !s.paused() && !cannotJoin
 }
 
-// wouldRefuseAgain reports whether the host refuses, and would also do so after it is woken. With
-// lendWhileLocked, a program of an owner who works late does not keep the host out once it is woken.
-func (s *scope) wouldRefuseAgain(woken int32) bool {
-	refusal, _ := k0smotron.JoinRefusal(s.joinFailure())
-	worksLate := s.sm.Spec.LendWhileLocked && refusal == k0smotron.ProgramRuns && woken == 0
-	return s.waiting.reason == v1alpha1.ReasonHostRefuses && !worksLate
+func wakeFacts(s *scope) waking.Facts {
+	f := waking.Facts{
+		Due: wantsHost(s), SpecChanged: s.before.Status.ObservedGeneration != s.sm.Generation,
+		Answers: s.host.Answers || s.kubeletReports(), Silent: s.host.Waiting != "" && !s.kubeletReports(),
+	}
+	if s.machine != nil {
+		provisioned, _ := capi.InfrastructureReady(s.machine)
+		f.Joined = provisioned || s.node != nil
+	}
+	switch reason, refused := k0smotron.JoinRefusal(s.joinFailure()); {
+	case s.hasReadyNode():
+		f.ReadySince = s.node.Since
+	case s.node != nil && s.node.Silent:
+		f.SilentSince = s.node.Since
+	case refused && reason == k0smotron.KeptByOwner:
+		f.Refusal = waking.Keep
+	case refused:
+		f.Refusal = waking.Busy
+	}
+	return f
 }
 
-func (s *scope) wakeRecordExpired() bool {
-	end := s.before.Status.NextCleanup // it has passed if the controller was down while the schedule was closed
-	return end != nil && s.reached(end.Time) || s.hasReadyNode() && s.reached(s.node.Since.Add(recoveryDelay))
+// isHeldElsewhere reports whether another ScheduledMachine with the same SSH or MAC address keeps the
+// host for its owner. That of another tenant counts, too: the owner comes before the yield.
+func (r *Reconciler) isHeldElsewhere(ctx context.Context, sm *v1alpha1.ScheduledMachine) (bool, error) {
+	var all v1alpha1.ScheduledMachineList
+	if err := r.Client.List(ctx, &all, client.UnsafeDisableDeepCopy); err != nil {
+		return false, fmt.Errorf("listing ScheduledMachines: %w", err)
+	}
+	for i := range all.Items {
+		other := &all.Items[i]
+		holds := other.Status.Reclaim.Holds() || wakeRecord(&other.Status).Kept
+		if holds && key(other) != key(sm) && isSameHost(sm, other) {
+			ctrl.LoggerFrom(ctx).V(1).Info("Not waking a host that is kept for its owner", "by", key(other))
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
-func doubled(first time.Duration, times int32, limit time.Duration) time.Duration {
-	return min(first<<min(max(times, 0), 16), limit)
+func isSameHost(sm, other *v1alpha1.ScheduledMachine) bool {
+	card := func(spec *v1alpha1.WakeOnLAN) string {
+		return strings.ToLower(strings.ReplaceAll(spec.MACAddress, "-", ":"))
+	}
+	sameCard := other.Spec.WakeOnLAN != nil && card(other.Spec.WakeOnLAN) == card(sm.Spec.WakeOnLAN)
+	sameAddress := addressOf(sm) != "" && addressOf(other) == addressOf(sm)
+	return sameCard || sameAddress
+}
+
+// wakeRecord reads the record from status.wake and two conditions.
+func wakeRecord(status *v1alpha1.ScheduledMachineStatus) (record waking.Record) {
+	if stored := status.Wake; stored != nil {
+		record = waking.Record{Attempts: stored.Attempts, Woken: stored.Woken, Refused: stored.Refused}
+		if stored.NextAt != nil {
+			record.NextAt = stored.NextAt.Time
+		}
+	}
+	record.Failed = meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionWakeFailed)
+	record.Kept = meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionWakeSuspended)
+	record.Refused = record.Refused || record.Kept
+	return record
+}
+
+func setWakeRecord(s *scope, record waking.Record) {
+	stored := v1alpha1.WakeStatus{Attempts: record.Attempts, Woken: record.Woken, Refused: record.Refused}
+	if !record.NextAt.IsZero() {
+		stored.NextAt = new(metav1.NewTime(record.NextAt).Rfc3339Copy())
+	}
+	if s.sm.Status.Wake = nil; stored != (v1alpha1.WakeStatus{}) {
+		s.sm.Status.Wake = &stored
+	}
+	var failure string
+	if record.Failed {
+		failure = wakeFailedMessage(s.sm.Spec.WakeOnLAN)
+	}
+	s.setWhileTrue(v1alpha1.ConditionWakeFailed, record.Failed, v1alpha1.ReasonHostStaysSilent, failure)
+	s.setWhileTrue(v1alpha1.ConditionWakeSuspended, record.Kept, v1alpha1.ReasonKeptByOwner,
+		"The host has refused to join because of /etc/5spot/keep, and is not woken until it has joined again. "+
+			"For that, its owner deletes the file and leaves the host on while the schedule is open")
 }
 
 func wakeFailedMessage(spec *v1alpha1.WakeOnLAN) string {
 	return fmt.Sprintf("The host does not answer over SSH after Wake-on-LAN packets for %s to %s. Check that this is its wired network card, "+
 		"that Wake-on-LAN is on in the firmware and for that card, that the router and network policies pass UDP port %d to that address, "+
-		"and that the host boots without a passphrase", spec.MACAddress, spec.Address, cmp.Or(spec.Port, 9))
+		"that it is the subnet's broadcast address or a relay, and that the host boots without a passphrase", spec.MACAddress, spec.Address, cmp.Or(spec.Port, 9))
 }

@@ -349,7 +349,7 @@ spec:
               lendWhileLocked:
                 description: |-
                   lendWhileLocked lets the host join although programs of killIfCommands run, while all its local
-                  sessions are locked and no user is logged in over the network. Unlocking or logging in while
+                  sessions are locked and their user is not logged in remotely. Unlocking or logging in while
                   such a program runs reclaims the machine, and so does a new start of one. Default: false.
                 type: boolean
               machineTemplate:
@@ -690,8 +690,8 @@ spec:
               wakeOnLAN:
                 description: |-
                   wakeOnLAN has the controller wake a host that is due and does not answer over SSH. A host that
-                  is held out, is disabled, or has refused to join since the schedule opened is not woken. With
-                  lendWhileLocked, a refusal because of a program counts only after the host was woken.
+                  is held out or disabled is not woken. One that refuses to join after it was woken is left off for
+                  12 hours, and one that refuses because of /etc/5spot/keep until it has joined again.
                 properties:
                   address:
                     description: |-
@@ -1182,8 +1182,8 @@ spec:
                       failure. Otherwise the next such machine ends the backoff.
                     type: boolean
                   attempts:
-                    description: attempts is their number. The backoff between two joins
-                      grows with it.
+                    description: attempts is their number. The backoff between two
+                      joins grows with it.
                     format: int32
                     type: integer
                   failedAt:
@@ -1332,17 +1332,18 @@ spec:
                     format: int32
                     type: integer
                   nextAt:
-                    description: nextAt is when the next packets are sent. It is absent
-                      while the host answers.
+                    description: nextAt is when the next packets are sent or, with
+                      refused, when the refusal ends.
                     format: date-time
                     type: string
                   refused:
-                    description: refused is true if the host has refused to join,
-                      and has not joined since. It is not woken.
+                    description: |-
+                      refused is true if the host is not woken because it has refused to join: until nextAt or, without
+                      that, until it has joined again.
                     type: boolean
                   woken:
                     description: |-
-                      woken counts how often the host has answered after an attempt. Each time doubles the pause after
+                      woken counts how often the host has answered after an attempt. Each time doubles the delay after
                       it is switched off again.
                     format: int32
                     type: integer
@@ -1687,7 +1688,7 @@ spec:
               lendWhileLocked:
                 description: |-
                   lendWhileLocked lets the host join although programs of killIfCommands run, while all its local
-                  sessions are locked and no user is logged in over the network. Unlocking or logging in while
+                  sessions are locked and their user is not logged in remotely. Unlocking or logging in while
                   such a program runs reclaims the machine, and so does a new start of one. Default: false.
                 type: boolean
               machineTemplate:
@@ -2028,8 +2029,8 @@ spec:
               wakeOnLAN:
                 description: |-
                   wakeOnLAN has the controller wake a host that is due and does not answer over SSH. A host that
-                  is held out, is disabled, or has refused to join since the schedule opened is not woken. With
-                  lendWhileLocked, a refusal because of a program counts only after the host was woken.
+                  is held out or disabled is not woken. One that refuses to join after it was woken is left off for
+                  12 hours, and one that refuses because of /etc/5spot/keep until it has joined again.
                 properties:
                   address:
                     description: |-
@@ -2520,8 +2521,8 @@ spec:
                       failure. Otherwise the next such machine ends the backoff.
                     type: boolean
                   attempts:
-                    description: attempts is their number. The backoff between two joins
-                      grows with it.
+                    description: attempts is their number. The backoff between two
+                      joins grows with it.
                     format: int32
                     type: integer
                   failedAt:
@@ -2670,17 +2671,18 @@ spec:
                     format: int32
                     type: integer
                   nextAt:
-                    description: nextAt is when the next packets are sent. It is absent
-                      while the host answers.
+                    description: nextAt is when the next packets are sent or, with
+                      refused, when the refusal ends.
                     format: date-time
                     type: string
                   refused:
-                    description: refused is true if the host has refused to join,
-                      and has not joined since. It is not woken.
+                    description: |-
+                      refused is true if the host is not woken because it has refused to join: until nextAt or, without
+                      that, until it has joined again.
                     type: boolean
                   woken:
                     description: |-
-                      woken counts how often the host has answered after an attempt. Each time doubles the pause after
+                      woken counts how often the host has answered after an attempt. Each time doubles the delay after
                       it is switched off again.
                     format: int32
                     type: integer

@@ -72,6 +72,14 @@ spec:
             summary: "{{ $value }} machines do not work for a cause that they share"
             description: "They are replaced one at a time. Condition SharedOutage of their ScheduledMachines has what to check."
             runbook_url: docs/on-call.md#fivespotsharedoutage
+        - alert: FiveSpotWakeFailed
+          expr: max by (cluster, namespace) (fivespot_wake_failed_machines) > 0
+          for: 1h
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $value }} workstations do not answer after Wake-on-LAN packets"
+            description: "They are not lent, or are woken for nothing. Condition WakeFailed of their ScheduledMachines has what to check."
+            runbook_url: docs/on-call.md#fivespotwakefailed
         - alert: FiveSpotSlowRemoval
           expr: >-
             histogram_quantile(0.99, sum by (cluster, namespace, le) (max by (cluster, namespace, pod, instance, le)

@@ -1,7 +1,9 @@
 package scenarios
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -58,7 +60,7 @@ func TestWake_HostThatStaysOffGetsFewerPacketsAndACondition(t *testing.T) {
 		for attempt := range slices.Chunk(h.Packets(), 3) {
 			minutes = append(minutes, int(attempt[0].Sub(sim.Monday()).Round(time.Minute).Minutes()))
 		}
-		require.Equal(t, []int{0, 2, 6, 14, 30, 62, 122, 182, 242}, minutes)
+		require.Equal(t, []int{0, 2, 6, 14, 30, 62}, minutes)
 
 		w.Pass(10 * time.Hour)
 		require.Contains(t, h.Condition(v1alpha1.ConditionWakeFailed).Message, "firmware", "in the morning")
@@ -94,20 +96,96 @@ func TestWake_LeavesAHostOffThatIsNotDue(t *testing.T) {
 	}
 }
 
-func TestWake_OwnerWhoWorksLateKeepsTheHostUnlessItIsLentWhileLocked(t *testing.T) {
-	for _, whileLocked := range []bool{false, true} {
-		sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-			h := w.Host("ws-1")
-			h.Unlock()
-			h.Start(sim.Program)
-			w.Add("ws-1", sim.WakeOnLAN, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.LendWhileLocked = whileLocked })
-			w.Pass(10 * time.Minute)
-			h.Lock()
-			h.Sleep()
-			w.Pass(2 * time.Hour)
-			require.Equal(t, whileLocked, h.On())
-		})
-	}
+func TestWake_OwnerWhoWorksLateAndSwitchesOffIsWoken(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d desk) {
+		d.Start(sim.Program)
+		d.w.Add(d.Name, sim.WakeOnLAN)
+		d.w.Pass(time.Hour)
+		d.PowerOff()
+		d.AwaitLent(15 * time.Minute)
+		d.PowerOff()
+		d.w.Await("the refusal before the join does not count", 30*time.Minute, d.On)
+	})
+}
+
+func TestWake_ClosingAndOpeningKeepsARefusal(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.SuspendAfter = 20 * time.Minute
+		d.Start(sim.Program)
+		d.Lock()
+		d.Sleep()
+		d.w.Add(d.Name, sim.WakeOnLAN)
+		for range 5 {
+			d.w.Pass(time.Hour)
+			d.spec(specClosed)
+			d.w.Pass(time.Hour)
+			d.spec(specOpen)
+		}
+		require.Len(t, d.Packets(), 3)
+		d.w.Await("the host is woken", 3*time.Hour, d.On)
+	})
+}
+
+func TestWake_KeepEndsWakingUntilTheHostHasJoined(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.Break(sim.KeepFile)
+		d.w.Add(d.Name, sim.WakeOnLAN, openAtNight)
+		d.awaitCondition("WakeSuspended=True/KeptByOwner", "leaves the host on")
+		d.PowerOff()
+		d.w.KillLeader()
+		d.w.Pass(49 * time.Hour)
+		require.Empty(t, d.Packets())
+
+		d.Repair(sim.KeepFile)
+		d.PowerOn()
+		d.AwaitLent(20 * time.Minute)
+		d.awaitCondition("WakeSuspended=/", "")
+		d.PowerOff()
+		d.w.Await("the host is woken", 12*time.Minute, d.On)
+	})
+}
+
+func TestWake_HostsDoNotFallAsleepInTheJoinQueue(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		hosts := make([]*sim.Host, 60)
+		for i := range hosts {
+			h := w.Host(fmt.Sprint("ws-", i))
+			h.SetUpTime, h.SuspendAfter, h.Capacity = 2*time.Minute, 15*time.Minute, 1
+			h.PowerOff()
+			hosts[i] = w.Add(h.Name, sim.WakeOnLAN)
+		}
+		w.Pass(40 * time.Minute) // the joins alone take 32
+		for _, h := range hosts {
+			require.True(t, h.On() && h.Armed(), h.Name)
+			require.Len(t, h.Packets(), 3, h.Name)
+		}
+	})
+}
+
+func TestWake_HostThatGoesOffBeforeItRegistersIsWoken(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d desk) {
+		d.Break(sim.NoRegistration)
+		d.w.Add(d.Name, sim.WakeOnLAN)
+		d.w.Pass(2 * time.Minute)
+		d.PowerOff()
+		d.Repair(sim.NoRegistration)
+		d.AwaitLent(20 * time.Minute)
+	})
+}
+
+func TestWake_HoldOfAnotherObjectWithTheSameCardLastsUntilItEnds(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.w.Lent(d.Name, sim.WakeOnLAN, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.ReturnAfter = "2h" })
+		d.reclaim()
+		d.spec(specClosed)
+		d.PowerOff()
+		card := *d.SM().Spec.WakeOnLAN
+		card.MACAddress = strings.ToUpper(strings.ReplaceAll(card.MACAddress, ":", "-"))
+		d.w.Add("its-other-name", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.WakeOnLAN = &card }).PowerOff()
+		d.w.Pass(110 * time.Minute)
+		require.Empty(t, d.Packets())
+		d.w.Await("the host is woken", 15*time.Minute, d.On)
+	})
 }
 
 func TestWake_HostThatRefusesIsLeftAsleepUntilTheNextOpening(t *testing.T) {

@@ -16,6 +16,9 @@ import (
 // NoWakeOnLAN is a host that ignores the magic packet.
 const NoWakeOnLAN Defect = "Wake-on-LAN is off in the firmware"
 
+// KeepFile is a host that refuses every join.
+const KeepFile Defect = "the owner has created /etc/5spot/keep"
+
 // seat is the owner's desktop. The zero value is an unlocked session that never suspends.
 type seat struct {
 	locked, loggedOut bool
@@ -69,7 +72,9 @@ func (h *Host) Unlock() {
 
 // presence is the real agent's summary of the sessions.
 func (h *Host) presence() desk.Presence {
-	return desk.PresenceOf([]desk.Session{{User: "owner", Class: "user", Locked: h.seat.locked, Closing: h.seat.loggedOut}}, desk.Login{})
+	p := desk.PresenceOf([]desk.Session{{User: "owner", Class: "user", Locked: h.seat.locked, Closing: h.seat.loggedOut}}, desk.Login{})
+	p.HasBattery = h.Battery
+	return p
 }
 
 // leftOpen reports whether a program has run since before the desk was locked.

@@ -57,6 +57,8 @@ type Host struct {
 	PullTime time.Duration
 	// SuspendAfter is when a desktop that is locked, or at its login screen, suspends; 0 is never.
 	SuspendAfter time.Duration
+	// Battery makes it a laptop, on which the agent takes no inhibitor lock.
+	Battery bool
 
 	w       *World
 	address string

@@ -103,6 +103,8 @@ func (h *Host) refusal(config *unstructured.Unstructured) int {
 	}
 	sm, _ := h.w.management.Tables.Get(scheduledMachineKind(), managed(config.GetName())).(*v1alpha1.ScheduledMachine)
 	switch {
+	case h.has(KeepFile):
+		return hostscripts.StatusKept
 	case sm != nil && slices.ContainsFunc(sm.Spec.KillIfCommands, func(entry string) bool { return h.Runs(entry) && !h.Tolerates(entry) }):
 		return hostscripts.StatusProgramRuns
 	case h.k0s != nil && h.k0s.machine != config.GetName():

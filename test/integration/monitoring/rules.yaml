@@ -55,6 +55,17 @@ tests:
         eval_time: 6m
         exp_samples: [{labels: '{namespace="a"}', value: 1}]
 
+  - name: FiveSpotWakeFailed fires once, and not for a host that answers a later attempt
+    interval: 1m
+    input_series:
+      - {series: 'fivespot_wake_failed_machines{namespace="a",pod="a1"}', values: 3x70}
+      - {series: 'fivespot_wake_failed_machines{namespace="a",pod="a2"}', values: 3x70}
+      - {series: 'fivespot_wake_failed_machines{namespace="b"}', values: 1x50 0x19}
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertstate="firing",alertname="FiveSpotWakeFailed"})
+        eval_time: 61m
+        exp_samples: [{labels: '{namespace="a"}', value: 1}]
+
   - name: each other alert fires
     interval: 15s
     input_series:
