@@ -29,6 +29,7 @@ func fleetCauses() []incident {
 		smallCluster("two machines, and the registry is down for 24 hours", 2),
 		{name: "hosts with `wakeOnLAN` go off before they register", early: true, strike: offBeforeRegistration},
 		{name: "hosts with `wakeOnLAN` are off, and their Nodes are deleted", strike: deleteNodesWhileOff},
+		heldTwice(),
 	}
 }
 
@@ -96,4 +97,23 @@ func deleteNodesWhileOff(t *testing.T, w *sim.World, hosts []*sim.Host) {
 	}
 	w.Pass(time.Minute)
 	awaitLent(w, hosts, 2*time.Hour)
+}
+
+// heldTwice fails the run if a host gets packets while one of its two ScheduledMachines holds it.
+func heldTwice() incident {
+	strike := func(t *testing.T, w *sim.World, hosts []*sim.Host) {
+		h := hosts[0]
+		h.Edit(sim.WakeOnLAN)
+		second := sim.NewScheduledMachine("second", sim.Address(h.Name))
+		second.Spec.WakeOnLAN = h.SM().Spec.WakeOnLAN
+		require.NoError(t, w.Management.Create(t.Context(), second))
+		h.Start(sim.Program)
+		w.Pass(time.Minute)
+		h.PowerOff()
+		w.Pass(25 * time.Minute)
+		require.Empty(t, h.Packets())
+		require.NoError(t, w.Management.Delete(t.Context(), second))
+		awaitLent(w, hosts, time.Hour)
+	}
+	return incident{name: "a held host is off, and has a second ScheduledMachine with `wakeOnLAN`", strike: strike}
 }

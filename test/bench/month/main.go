@@ -32,6 +32,11 @@ func main() {
 	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "set spec.lendWhileLocked")
 	flags.DurationVar(&o.suspendAfter, "suspend-after", 0, "idle time after which desktops suspend; 0: never")
 	flags.Float64Var(&o.neverClose, "never-close", 0, "share of the owners who never close the program, 0 to 1")
+	flags.Float64Var(&o.laptops, "laptops", 0, "share of the hosts with a battery, 0 to 1")
+	flags.Float64Var(&o.neverWake, "never-wake", 0, "share of the hosts that ignore Wake-on-LAN, 0 to 1")
+	flags.DurationVar(&o.offAfter, "off-after", 0, "have every owner switch off this long after closing the program")
+	flags.BoolVar(&o.work, "work", false, "give the cluster work on two nights of five")
+	flags.BoolVar(&o.forWork, "wake-for-work", false, "with -work, open the schedule only for it")
 	_ = flags.Parse(os.Args[1:]) // it exits
 	os.Args = os.Args[:1]        // package testing has flags of its own
 	ctrl.SetLogger(logr.Discard())

@@ -25,8 +25,10 @@ type options struct {
 	office
 	// wake and whileLocked set spec.wakeOnLAN and spec.lendWhileLocked.
 	wake, whileLocked bool
-	name              string
-	machines, days    int
+	// work gives the cluster work on two nights of five, and forWork adds the sample that follows it.
+	work, forWork  bool
+	name           string
+	machines, days int
 	// AfterReclaim and ReturnAfter are those of every ScheduledMachine; empty is the default.
 	AfterReclaim v1alpha1.AfterReclaim
 	ReturnAfter  string
@@ -41,6 +43,7 @@ type month struct {
 	w      *sim.World
 	hosts  []*sim.Host
 	owners map[*sim.Host]*owner
+	jobs   []*job
 	report report
 }
 
@@ -54,7 +57,7 @@ func simulateSeeds(t *testing.T, o options, seeds int) []report {
 			t.Run(fmt.Sprint("seed ", seeded.Seed), func(t *testing.T) {
 				t.Parallel()
 				r := simulate(t, seeded)
-				fmt.Printf("%s%s%snot lent, by phase: %v\n\n", r.Story, header, r.row(t.Name()), r.Unused)
+				fmt.Printf("%s%s%snot lent, by phase: %v\n%s%s\n", r.Story, header, r.row(t.Name()), r.Unused, workHeader, r.workRow(t.Name()))
 				reports[i] = r
 			})
 		}
@@ -67,10 +70,14 @@ func simulate(t *testing.T, o options) report {
 	m := &month{options: o, owners: map[*sim.Host]*owner{}, report: report{Out: map[string]int{}, Unused: map[v1alpha1.Phase]time.Duration{}}}
 	o.Start, o.Observer = sim.Monday().Truncate(24*time.Hour), m
 	var result report
-	sim.Run(t, o.Options, func(_ *testing.T, w *sim.World) {
+	sim.Run(t, o.Options, func(t *testing.T, w *sim.World) {
 		m.w = w
 		m.populate()
+		if o.work {
+			m.planWork(t)
+		}
 		m.turn()
+		m.resumeWaking()
 		if o.Administrator > 0 {
 			w.At(o.Start.Add(9*time.Hour), m.enableAll)
 		}
@@ -78,7 +85,9 @@ func simulate(t *testing.T, o options) report {
 		m.close()
 		result = m.report
 		result.Unused = maps.Clone(result.Unused)
-		m.callBack(result.Out)
+		if !o.forWork { // without work, no machine is lent
+			m.callBack(result.Out)
+		}
 		if o.Trace != "" {
 			result.Story = w.Story(o.Trace) + "\n"
 		}
@@ -95,8 +104,14 @@ func (m *month) populate() {
 			if m.wake {
 				sim.WakeOnLAN(sm)
 			}
+			if m.forWork {
+				sm.Spec.Schedule = sharedSchedule()
+			}
 		})
-		h.SuspendAfter = m.suspendAfter
+		h.SuspendAfter, h.Battery = m.suspendAfter, float64(i) < m.laptops*float64(m.machines)
+		if float64(m.machines-i) <= m.neverWake*float64(m.machines) {
+			h.Break(sim.NoWakeOnLAN)
+		}
 		h.PowerOff()
 		m.hosts = append(m.hosts, h)
 		m.owners[h] = &owner{m: m, h: h, dice: rand.New(rand.NewPCG(m.Seed, uint64(i))), booked: time.Now()}
@@ -131,8 +146,21 @@ func (m *month) turn() {
 	}
 }
 
+// mayWake reports whether a host that is off may get packets before the next call of resumeWaking.
 func (m *month) mayWake(sm *v1alpha1.ScheduledMachine) bool {
-	return m.wake && open(time.Now()) && !sm.Status.Reclaim.Holds() && (sm.Status.Wake == nil || !sm.Status.Wake.Refused)
+	record := sm.Status.Wake
+	later := record != nil && record.NextAt != nil && time.Until(record.NextAt.Time) > time.Hour+attentive
+	return m.wake && sm.Status.InSchedule && !sm.Status.Reclaim.Holds() && !later
+}
+
+// resumeWaking runs every hour, and has no poll skipped of a host that may get packets.
+func (m *month) resumeWaking() {
+	m.w.At(time.Now().Add(time.Hour), m.resumeWaking)
+	for _, h := range m.hosts {
+		if !h.On() && m.mayWake(h.SM()) {
+			h.Resume()
+		}
+	}
 }
 
 // Still reports whether the controller waits for nothing but the schedule, the end of a hold, or a

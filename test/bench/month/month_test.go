@@ -32,6 +32,11 @@ func TestMonth_FieldsLendTheNightOfDesktopsThatSuspend(t *testing.T) {
 	require.Less(t, r.Harm, time.Minute)
 }
 
+func TestMonth_SampleDoesTheWorkWithHalfTheHoursAwake(t *testing.T) {
+	t.Parallel()
+	compareWork(t, 5, 3)
+}
+
 func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
 	t.Parallel()
 	run := func(seed uint64) report {

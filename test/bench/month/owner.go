@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"time"
 
@@ -32,6 +33,8 @@ type owner struct {
 	opened, booked time.Time
 	// returns is the end of the last hold.
 	returns time.Time
+	// onUntil is until when the host would stay on without 5-Spot, after its owner has left.
+	onUntil time.Time
 }
 
 func (o *owner) happens(share float64) bool { return o.dice.Float64() < share }
@@ -68,22 +71,29 @@ func (o *owner) plan() {
 func (o *owner) visit(comes, leaves time.Time) {
 	opens, closes := comes.Add(o.between(time.Minute, 15*time.Minute)), leaves.Add(-o.between(time.Minute, 15*time.Minute))
 	w, evening := o.m.w, o.dice.Float64()
+	staysOpen := o.happens(leaveOpen) || o.neverCloses
+	if o.m.offAfter > 0 {
+		closes, evening, staysOpen = leaves.Add(-o.m.offAfter), 0, false
+	}
 	w.At(comes, func() {
 		o.h.PowerOn()
 		o.attend(true)
 	})
 	w.At(opens, o.startProgram)
-	if !o.happens(leaveOpen) && !o.neverCloses {
+	if !staysOpen {
 		w.At(closes, func() { o.h.Close(sim.Program) })
 	}
 	w.At(leaves.Add(11*time.Minute), o.h.Resume) // the controller acts after ten silent minutes
 	w.At(leaves, func() {
 		o.attend(false)
+		o.onUntil = leaves
 		switch {
 		case evening < shutDown:
 			o.h.PowerOff()
 		case evening < shutDown+sleep:
 			o.h.Sleep()
+		default:
+			o.onUntil = leaves.Add(cmp.Or(o.m.suspendAfter, days*24*time.Hour))
 		}
 	})
 }

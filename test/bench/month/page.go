@@ -33,7 +33,7 @@ const legend = `
 func writePage(t *testing.T, out string) {
 	page := strings.Join([]string{
 		"<!-- Written by `make month`. -->", "# A simulated month", "",
-		wholeNight(t, 15), figures(t, 20), invariants(t, 10, 10), breakdowns(t), assumptions,
+		wholeNight(t, 15), onlyForWork(t, 15), figures(t, 20), invariants(t, 10, 10), breakdowns(t), assumptions,
 	}, "\n")
 	if !t.Failed() { // figures of a broken run are not kept
 		require.NoError(t, os.WriteFile(out, []byte(page), 0o600))

@@ -22,9 +22,15 @@ type report struct {
 	Idle, Lent, Harm time.Duration
 	// Night is all the time with the schedule open and the owner away, NightLent its lent part.
 	Night, NightLent time.Duration
+	// Awake is the time in which hosts were on only because of 5-Spot, and Worked the time that jobs ran.
+	Awake, Worked time.Duration
+	// Jobs counts those that arrived, and Done those that were complete before the schedule closed.
+	// Waited is the longest time that one waited for a host.
+	Jobs, Done int
+	Waited     time.Duration
 	// Unused is the part of Night in which machines were not lent, by phase.
 	Unused          map[v1alpha1.Phase]time.Duration
-	Machines        int
+	Machines, Days  int
 	Joins, Reclaims int
 	// Out counts the machines that do not come back without an administrator, by cause.
 	Out map[string]int
@@ -35,6 +41,11 @@ type report struct {
 const header = "| settings | lent, of all hours | harvest (host on, program closed) | harm, in minutes | machines out for good, and why | joins per machine | reclaims per machine |\n|---|---|---|---|---|---|---|\n"
 
 func (r report) share() float64 { return 100 * r.NightLent.Hours() / r.Night.Hours() }
+
+// weekly returns hours for each host and week.
+func (r report) weekly(d time.Duration) float64 {
+	return d.Hours() / float64(r.Machines) / float64(r.Days) * 7
+}
 
 func (r report) row(name string) string {
 	perMachine := func(count int) float64 { return float64(count) / float64(r.Machines) }
@@ -60,6 +71,9 @@ func (m *month) Changing(h *sim.Host) {
 	o.booked = time.Now()
 	if open(from) && !o.present {
 		r.bookNight(h, passed)
+	}
+	if h.On() && !o.present {
+		r.Awake += max(0, min(passed, time.Since(o.onUntil)))
 	}
 	switch {
 	case !h.On() || h.Containers() == 0:
@@ -87,7 +101,7 @@ func (r *report) bookNight(h *sim.Host, passed time.Duration) {
 // close ends the accounts.
 func (m *month) close() {
 	r := &m.report
-	r.Machines = len(m.hosts)
+	r.Machines, r.Days = len(m.hosts), m.days
 	for _, h := range m.hosts {
 		m.Changing(h)
 		r.Joins += h.Joins()
