@@ -23,7 +23,7 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 	if !r.within(s.steps.ObservedAt, forceDelay) && !s.node(ctx).UsesVolumes() {
 		return r.forcePods(ctx, s)
 	}
-	all, err := childcluster.PodsOnNode(ctx, s.child, s.steps.NodeName)
+	all, err := s.listPods(ctx, nodeDeleted)
 	if err != nil {
 		return err
 	}
@@ -50,6 +50,15 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 		s.steps.PodsGoneAt = r.doneAt(s, !s.known.sawPods)
 	}
 	return nil
+}
+
+// listPods is quick in the first pass, for which the Node's DELETE waits. Later passes find the pods
+// that it has missed.
+func (s *scope) listPods(ctx context.Context, nodeDeleted bool) ([]metav1.PartialObjectMetadata, error) {
+	if s.steps.PodsDeletedAt == nil && !nodeDeleted {
+		return childcluster.CachedPodsOnNode(ctx, s.child, s.steps.NodeName)
+	}
+	return childcluster.PodsOnNode(ctx, s.child, s.steps.NodeName)
 }
 
 // forcePods removes the Node's remaining pods from the API without waiting for a kubelet.
