@@ -119,7 +119,7 @@ func TestGuard_EndsKubeletAndPodsWhenItsNodeIsDeleted(t *testing.T) {
 		kubelet := exec.CommandContext(t.Context(), "sleep", "600")
 		require.NoError(t, kubelet.Start())
 		h.write(t, "run/k0s/kubelet.pid", fmt.Sprintln(kubelet.Process.Pid))
-		h.write(t, fmt.Sprintf("proc/%d/cmdline", kubelet.Process.Pid), "kubelet\x00--kubeconfig=/var/lib/k0s/kubelet.conf\x00")
+		h.write(t, fmt.Sprintf("proc/%d/cmdline", kubelet.Process.Pid), "kubelet\x00--config=/run/k0s/kubelet/config.yaml\x00")
 		h.program(t, "systemctl", `[ "$*" != "stop k0sworker" ] || { flock -n var/lib/5spot-host true || cp `+kill+` locked; touch stopped; }`)
 		h.program(t, "curl", `echo a >var/lib/5spot-host/node-deleted; until [ -e stopped ]; do /bin/sleep 0.05; done`)
 		h.program(t, "sleep", "")
@@ -139,7 +139,7 @@ func TestGuard_IgnoresNodeOfEarlierJoinAndStalePID(t *testing.T) {
 	owners := exec.CommandContext(t.Context(), "sleep", "600")
 	require.NoError(t, owners.Start())
 	h.write(t, "run/k0s/kubelet.pid", fmt.Sprintln(owners.Process.Pid))
-	h.write(t, fmt.Sprintf("proc/%d/cmdline", owners.Process.Pid), "kubelet\x00--kubeconfig=/etc/kubernetes/kubelet.conf\x00")
+	h.write(t, fmt.Sprintf("proc/%d/cmdline", owners.Process.Pid), "kubelet\x00--config=/var/lib/kubelet/config.yaml\x00")
 	h.write(t, "var/lib/5spot-host/node", "a\n")
 	functions, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
 	deleted := func(uid string) bool {

@@ -76,7 +76,7 @@ kill_shims() {
 kill_kubelet() {
   read -r pid <"$root/run/k0s/kubelet.pid" || return 0
   case $(tr "\000" " " <"$root/proc/$pid/cmdline") in
-    *" --kubeconfig=${data_dir#"$root"}/kubelet.conf "*) kill -9 "$pid" ;;
+    *"kubelet "*"=/run/k0s/"*) kill -9 "$pid" ;;
   esac
 } 2>/dev/null
 
