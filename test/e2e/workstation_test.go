@@ -24,6 +24,7 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 	t.Parallel()
 	s, workstation := newWorkstation(t, 1)
 	s.onHost("/opt/test/owner.sh")
+	s.startDesktop("daemon", markerRuns)
 	all, persistent := s.state("all"), s.state("")
 	s.runSteps([]step{
 		{"it may suspend while it is locked and not lent", (*environment).leavesAnIDEAtALockedDesk},
@@ -35,12 +36,15 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 		{"a pod that allocates all memory is ended", (*environment).keepsTheOwnersMemory},
 		{"unlocking leaves it and a mounted volume as they were", func(s *environment) {
 			s.onHost("sh", "-c", "mkdir /var/lib/k0s/kubelet/volume && mount --no-mtab --bind /srv/volume /var/lib/k0s/kubelet/volume")
+			s.onHost("systemctl", "stop", "ide") // only the marker is left to reclaim the machine
 			s.leavesOnUnlock()
 			s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
 			s.awaitCleanHost()
-			s.onHost("systemctl", "stop", "ide", "large")
+			s.onHost("systemctl", "stop", "large")
 			s.requireState(all, "all")
 		}},
+		{"the marker ends at the logout, and does not run at a login screen", (*environment).endsTheMarker},
+		{"logind suspends it after the schedule has closed", func(s *environment) { s.sleepsAgain(workstation) }},
 		{"it stays lent after a reboot", func(s *environment) { s.staysAfterAReboot(workstation) }},
 		{"it completes its clean-up after a power cut", func(s *environment) {
 			// The clean-up waits for k0s to stop, so the power is cut in the middle of it.
@@ -65,6 +69,7 @@ func newWorkstation(t testing.TB, processors int) (*environment, *vm.VM) {
 	root := t.TempDir()
 	furnish(t, root, agentImage(t))
 	require.NoError(t, os.CopyFS(filepath.Join(root, "opt/test"), os.DirFS("workstation")))
+	require.NoError(t, os.CopyFS(filepath.Join(root, "opt/test/samples"), os.DirFS(samples)))
 	systemdnode.WriteFiles(t, root, map[string]string{
 		"opt/kubernetes/kubelet": read(t, filepath.Join(binaries, controlplane.KubeletBinary)),
 		// Without the restrictions that a container needs.
@@ -95,7 +100,9 @@ func (s *environment) requireState(before sets.Set[string], scope string) {
 
 func (s *environment) joinsAsAGuest() {
 	s.lendWith(func(spec *v1alpha1.ScheduledMachineSpec) {
-		spec.KillIfCommands, spec.LendWhileLocked, spec.HostIsolation = []string{"java"}, true, v1alpha1.HostIsolationFull
+		sample := s.markerSample()
+		spec.KillIfCommands = append(sample.KillIfCommands, "java")
+		spec.LendWhileLocked, spec.HostIsolation = sample.LendWhileLocked, v1alpha1.HostIsolationFull
 	})
 	s.await("the agent is armed", s.armed)
 	s.requireIdle()

@@ -15,8 +15,8 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 )
 
-// booted is printed on the console when the SSH server has started.
-const booted = "workstation-has-booted"
+// These are printed on the console when the SSH server has started, and instead of a suspend.
+const booted, suspended = "workstation-has-booted", "workstation-would-suspend"
 
 // settings returns the files for the network, the SSH server and logind. In QEMU's emulated network,
 // 10.0.2.15 is the workstation and 10.0.2.2 is the loopback interface of this machine.
@@ -32,7 +32,7 @@ func (v *VM) settings() map[string]string {
 			"KexAlgorithms curve25519-sha256\nPerSourcePenalties no\nUsePAM yes\n",
 		"etc/pam.d/sshd": "auth required pam_permit.so\naccount required pam_permit.so\nsession required pam_systemd.so\n",
 		// logind decides on a suspend as usual, but the workstation stays on.
-		units + "systemd-suspend.service.d/test.conf": "[Service]\nExecStart=\nExecStart=true\n",
+		units + "systemd-suspend.service.d/test.conf": "[Service]\nExecStart=\nExecStart=sh -c 'echo " + suspended + " >/dev/console'\n",
 		units + "multi-user.target.d/test.conf":       "[Unit]\nWants=test-network.service test-api.socket test-ssh.service\n",
 		units + "test-network.service": "[Unit]\nBefore=network-online.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\n" +
 			"ExecStart=modprobe virtio_net\nExecStart=ip address add 10.0.2.15/24 dev eth0\nExecStart=ip link set eth0 up\n",

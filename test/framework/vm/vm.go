@@ -101,6 +101,17 @@ func (v *VM) connect() (err error) {
 	return err
 }
 
+// WithoutLogin runs a function while the test has no SSH session, and so cannot run commands.
+func (v *VM) WithoutLogin(run func()) {
+	v.t.Helper()
+	require.NoError(v.t, v.client.Close())
+	defer func() { require.NoError(v.t, v.qemu.Await("the SSH login", func() bool { return v.connect() == nil })) }()
+	run()
+}
+
+// Suspends returns how often logind has suspended the workstation since its boot. It stays on.
+func (v *VM) Suspends() int { return strings.Count(v.qemu.Log(), suspended) }
+
 // CutPower switches the workstation off at once. What its kernel has not written to the disk is lost.
 func (v *VM) CutPower() {
 	if v.qemu != nil {
