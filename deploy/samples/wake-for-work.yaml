@@ -137,7 +137,10 @@ spec:
                     esac
                     if [ $((now - opened)) -lt $((STEP_MINUTES * 60)) ]; then opens=false; fi
                     desks=$(machines "$step" nodeRef.name)
-                    if $waits || echo "$desks" | grep . | grep -qxF -f "$HOME/nodes"; then busy=$now; fi
+                    if $waits; then busy=$now; fi
+                    for desk in $desks; do
+                      if grep -qxF -e "$desk" "$HOME/nodes"; then busy=$now; fi
+                    done
                     if [ $((now - busy)) -ge $((IDLE_MINUTES * 60)) ]; then enabled=false; fi
                     store "$step" "$enabled" "$opened" "$busy"
                   done

@@ -49,6 +49,9 @@ func installSampleJob(t *testing.T) sampleJob {
 	require.NoError(t, shared.Admin.Get(t.Context(), client.ObjectKey{Namespace: testenv.Namespace, Name: workJob}, &cron))
 	pod := cron.Spec.JobTemplate.Spec.Template.Spec
 	j := sampleJob{t, t.TempDir(), pod.Containers[0]}
+	if busybox, err := exec.LookPath("busybox"); err == nil { // as in the sample's image
+		require.NoError(t, os.Symlink(busybox, filepath.Join(j.dir, "grep")))
+	}
 
 	file, err := clientcmd.Load(shared.Management.Kubeconfig)
 	require.NoError(t, err)
@@ -109,7 +112,7 @@ func (j sampleJob) deletePod(pod *corev1.Pod) {
 func TestWakeForWork_OpensAndClosesSchedulesInSteps(t *testing.T) {
 	l, _ := newEnvironment(t)
 	j := installSampleJob(t)
-	j.addPod("elsewhere", func(p *corev1.Pod) { p.Spec.NodeName = "permanent-worker" })
+	elsewhere := j.addPod("elsewhere", func(p *corev1.Pod) { p.Spec.NodeName = "permanent-worker" })
 	j.addPod("gated", func(p *corev1.Pod) { p.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "quota"}} })
 	j.addPod("daemon", func(p *corev1.Pod) {
 		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "logs", UID: "1"}}
@@ -142,6 +145,7 @@ func TestWakeForWork_OpensAndClosesSchedulesInSteps(t *testing.T) {
 	running := j.addPod("running", func(p *corev1.Pod) { p.Spec.NodeName = workDesk })
 	j.leaves(145, "true false", "only the first step has work")
 	j.deletePod(running)
+	j.deletePod(elsewhere)
 	j.leaves(174, "true false", "more work may follow")
 	j.leaves(175, "false false", "the work is done")
 	awaitPhase(t, l, sm, v1alpha1.PhaseInactive)
