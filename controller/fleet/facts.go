@@ -14,6 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/repair"
 )
 
@@ -33,12 +34,15 @@ func (r *Reconciler) collect(ctx context.Context, child *childcluster.Connection
 	facts := make([]repair.Machine, len(machines))
 	for i, sm := range machines {
 		o := observed{sm: sm, node: nodes[nodeName(sm)]}
-		if agentconfig.Unarmed(sm, o.node) {
+		// A Node takes pods before Cluster API has mapped it, so one with the Machine's name counts, too.
+		if node := cmp.Or(o.node, nodes[sm.Name]); agentconfig.Unarmed(sm, node) {
 			machine, err := capi.GetMachine(ctx, r.Client, r.Version, client.ObjectKeyFromObject(sm))
 			if err != nil {
 				return nil, err
 			}
-			o.lacksAgent = machine != nil && !agentconfig.PredatesCheck(sm, machine, o.node)
+			if machine != nil && !agentconfig.PredatesCheck(sm, machine, node) {
+				o.unarmed = node
+			}
 		}
 		facts[i] = o.facts(connected)
 	}
@@ -49,8 +53,8 @@ func (r *Reconciler) collect(ctx context.Context, child *childcluster.Connection
 type observed struct {
 	sm   *v1alpha1.ScheduledMachine
 	node *childcluster.Node
-	// lacksAgent reports whether the Node needs an armed agent, and has none.
-	lacksAgent bool
+	// unarmed is the Node if it needs an armed agent, and has none.
+	unarmed *childcluster.Node
 }
 
 func (o observed) facts(connected time.Time) repair.Machine {
@@ -76,8 +80,9 @@ func (o observed) facts(connected time.Time) repair.Machine {
 	if o.node != nil {
 		m.RunsPods, m.Released = o.runsPods(), o.node.OutOfService || o.node.Unschedulable
 	}
-	if o.lacksAgent && o.node.Ready {
-		m.UnprotectedSince = agentconfig.UnarmedSince(o.sm, o.node)
+	if o.unarmed != nil && o.unarmed.Ready {
+		m.UnprotectedSince = agentconfig.UnarmedSince(o.sm, o.unarmed)
+		m.NotBefore = later(m.NotBefore, o.backSince().Add(metrics.ArmingDelay))
 	}
 	return m
 }
@@ -94,7 +99,7 @@ func (o observed) state() (repair.State, time.Time) {
 		return repair.Works, later(since(o.sm, v1alpha1.ConditionMachineReady), since(o.sm, v1alpha1.ConditionAgentReady))
 	case awaiting != nil && awaiting.Reason != v1alpha1.ReasonAgentNotArmed:
 		return repair.NoReadyNode, awaiting.LastTransitionTime.Time
-	case awaiting != nil && o.lacksAgent:
+	case awaiting != nil && o.unarmed != nil:
 		return repair.NoAgent, awaiting.LastTransitionTime.Time
 	case o.node != nil && o.node.Silent:
 		return repair.SilentHost, o.node.Since
@@ -107,12 +112,22 @@ func (o observed) state() (repair.State, time.Time) {
 	return repair.Absent, time.Time{}
 }
 
+// backSince returns when the unarmed Node became Ready. After an outage of the network, its agent reports
+// a little later than its kubelet. A Node that flaps does not get that time again.
+func (o observed) backSince() time.Time {
+	awaiting := condition(o.sm, v1alpha1.ConditionAwaitingNode)
+	if awaiting != nil && awaiting.Reason == v1alpha1.ReasonAgentNotArmed && awaiting.LastTransitionTime.Time.Before(o.unarmed.Since) {
+		return awaiting.LastTransitionTime.Time
+	}
+	return o.unarmed.Since
+}
+
 // renewalInterval returns how often the agent reports. One that was armed while no controller was
 // connected loses its taint only with its next report.
 func (o observed) renewalInterval() time.Duration {
 	var state reclaim.AgentState
-	if o.node != nil {
-		state, _ = reclaim.ParseAgentState(o.node.AgentState) // an invalid state is empty
+	if node := cmp.Or(o.node, o.unarmed); node != nil {
+		state, _ = reclaim.ParseAgentState(node.AgentState) // an invalid state is empty
 	}
 	return state.Interval()
 }

@@ -66,8 +66,8 @@ func (f *fleet) decideReplacement(m Machine) Decision {
 		return Decision{}
 	case f.awaitsRollout(m):
 		return Decision{Cause: AgentRollout}
-	case f.repairedAt.After(m.Since):
-		// A new Machine has helped another host.
+	case f.helpedAt.After(m.Since):
+		// A new Machine has helped another host of the same outage.
 	case f.mostAreDown():
 		return Decision{Cause: MostNodesDown}
 	case f.recovers(m):

@@ -22,6 +22,8 @@ type fleet struct {
 	// beganToWorkAt is the last time at which a machine began to work, and repairedAt the last time at
 	// which one did so after a replacement.
 	beganToWorkAt, repairedAt time.Time
+	// helpedAt is the start of the last replacement after which a machine works.
+	helpedAt time.Time
 	// turn is the name of the machine that is tried now, while most are down.
 	turn string
 }
@@ -46,7 +48,7 @@ func (f *fleet) count(m Machine) {
 		}
 		f.beganToWorkAt = later(f.beganToWorkAt, m.Since)
 		if m.Attempts > 0 {
-			f.repairedAt = later(f.repairedAt, m.Since)
+			f.repairedAt, f.helpedAt = later(f.repairedAt, m.Since), later(f.helpedAt, m.FailedAt)
 		}
 	case f.isDown(m):
 		f.down++

@@ -43,7 +43,7 @@ type Machine struct {
 	Since time.Time
 	// TriedAt is when the last Machine was created.
 	TriedAt time.Time
-	// NotBefore is when the agent can have reported to a controller that has just started.
+	// NotBefore is when the agent can have reported, after a start of the controller or an outage.
 	NotBefore time.Time
 
 	// UnprotectedSince is when a Node that is Ready lost its agent, in any state.

@@ -1,6 +1,7 @@
 package scheduledmachine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -9,6 +10,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -25,10 +27,14 @@ func (r *Reconciler) readDecision(_ context.Context, s *scope) (wait, error) {
 // deleteUnprotectedPods deletes the pods of a Ready Node that has lacked its agent for too long. Pods
 // that tolerate the taint may come back, so it repeats that. An error blocks no other step.
 func deleteUnprotectedPods(ctx context.Context, s *scope) (wait, error) {
-	if !s.decision.DeletePods || !s.hasReadyNode() || !s.lacksAgent() {
+	if !s.decision.DeletePods || s.machine == nil || s.child == nil {
 		return wait{}, nil
 	}
-	if err := drain.DeleteUnprotectedPods(ctx, s.child, s.node); err != nil {
+	node, _ := s.child.Node(ctx, cmp.Or(s.identity.Mapped, s.identity.Expected)) // a synced cache does not fail
+	if !agentconfig.Unarmed(s.sm, node) || !node.Ready {
+		return wait{}, nil
+	}
+	if err := drain.DeleteUnprotectedPods(ctx, s.child, node); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Deleting the pods of a Node without an agent failed")
 		return wait{until: s.after(faultRetryInterval)}, nil
 	}
