@@ -77,7 +77,7 @@ func rules() []rule {
 			[]Machine{in(BacksOff, 0, tried(0), failed(9, 15))}, false, 90, [2]string{"-", "join"}},
 		{"The wait ends when another machine begins to work.",
 			[]Machine{in(BacksOff, 0, tried(0), failed(9, 15)), in(Works, 30)}, false, 31, [2]string{"- -", "join -"}},
-		{"If one had already begun to work between two failures of this host, the wait goes on.",
+		{"A host that has failed again after such a recovery keeps waiting, because the fault is its own.",
 			[]Machine{in(BacksOff, 0, tried(0), failed(4, 15), alone), in(Works, 30)}, false, 80, [2]string{"- -", "join -"}},
 
 		{"They take turns, one every 15 minutes, the least recently tried first.",
