@@ -32,21 +32,25 @@ accounts() {
   system getent passwd root $users
 } 2>/dev/null </dev/null
 
-# homes prints the home directories of persons, and the targets of links in /home.
+# homes prints the home directories of persons, and the targets of links in /home. It does not enter
+# the others in /home, which an automounter would mount.
 homes() {
   {
-    accounts | awk -F: '$3 >= 1000 && ($3 < 60000 || $7 !~ /(nologin|false)$/) { print $6 }'
+    accounts | awk -F: '$3 >= 1000 && ($3 < 60000 || $7 !~ /(nologin|false)$/) { print $6 }' | grep -vx '/home/[^/]*'
     find "$root/home/" -maxdepth 1 -type l 2>/dev/null | sed 's|.*/|/home/|'
   } | real_directories | sort -u
 }
 
-# real_directories prints those paths of its input that are directories, without symbolic links.
+# real_directories prints those paths of its input that are directories, without symbolic links. One
+# on a file server that does not answer is printed as it is.
 real_directories() {
-  grep '^/.' | while IFS= read -r path; do
-    if [ -d "$root$path" ] || [ "$path" = /media ] || [ "$path" = /run/media ]; then
-      path=$(resolved "$root$path")
-      printf '%s\n' "${path#"$root"}"
-    fi
+  grep '^/.' | sort -u | while IFS= read -r path; do
+    # shellcheck disable=SC2016 # for the inner shell
+    real=$(limit 5 sh -c 'cd -P "$0" && pwd' "$root$path" 2>/dev/null)
+    case $?:$path in
+      0:*) printf '%s\n' "${real#"$root"}" ;;
+      124:* | *:/media | *:/run/media) printf '%s\n' "$path" ;;
+    esac
   done
 }
 

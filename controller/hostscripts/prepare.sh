@@ -180,7 +180,7 @@ install_units() {
 report_firewalls() {
   ports="the ports of kube-router (179) and the kubelet ($(values port))"
   if system firewall-cmd --state >/dev/null; then
-    say "firewalld is active. Unless it is set up as in docs/concepts/hosts.md, it blocks traffic between pods, and $ports"
+    say "firewalld is active. Unless it is set up as in docs/concepts/hosts.md, it blocks the traffic of pods, and $ports"
   fi
   if system ufw status | grep -qx 'Status: active'; then
     say "ufw is active. Unless it is set up as in docs/concepts/hosts.md, it blocks $ports"

@@ -97,14 +97,15 @@ keep_masquerading() {
   if printf '%s\n' "$nat" | grep -q kube-router-pod-subnets; then
     touch "$record/masquerading"
   elif rm "$record/masquerading" 2>/dev/null && read_unit; then
+    echo "Restarting kube-router, because its firewall rules are gone"
     each_pod_cgroup end_kube_router
   fi
 }
 
 end_kube_router() {
   find "$1" -name cgroup.procs -exec cat {} + | while read -r pid; do
-    if grep -qsx kube-router "$root/proc/$pid/comm" && kill -9 "$pid"; then
-      echo "Restarting kube-router, because its firewall rules are gone"
+    if grep -qsx kube-router "$root/proc/$pid/comm"; then
+      kill -9 "$pid"
     fi
   done
 } 2>/dev/null
