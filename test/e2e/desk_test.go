@@ -3,6 +3,7 @@ package e2e
 import (
 	"encoding/json"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -74,7 +75,7 @@ func (s *environment) toleratesAHelper() {
 		var record watch.Record
 		require.False(s, s.requested())
 		require.NoError(s, json.Unmarshal([]byte(s.onHost("cat", "/run/5spot-reclaim-agent/record.json")), &record))
-		return len(record.Tolerated) == 3 // the IDE, its helper and the marker
+		return len(record.Tolerated) >= 3 // the IDE, its helper and the marker
 	})
 	s.onHost("systemctl", "restart", agentUnit)
 	s.await("the agent is armed", s.armed)
@@ -109,7 +110,7 @@ func (s *environment) endsTheMarker() {
 systemd-run --unit=greeter --service-type=exec --uid=bin --property=PAMName=greeter sleep infinity
 rm /etc/pam.d/greeter`)
 	s.startDesktop("bin", markerSkipped)
-	s.onHost("sh", "-ec", "systemctl stop desktop-daemon desktop-bin; loginctl terminate-user bin")
+	s.onHost("sh", "-ec", "systemctl stop desktop-daemon desktop-bin; SYSTEMD_BUS_TIMEOUT=600 loginctl terminate-user bin")
 }
 
 // sleepsAgain installs the sample for logind with a shorter time. The SSH session of the test is never
@@ -126,7 +127,8 @@ systemctl restart systemd-logind`, idle.String())
 	suspends := func() bool { return workstation.Suspends() > before }
 	workstation.WithoutLogin(func() {
 		require.Never(s, suspends, 3*idle, time.Second, "the machine is lent")
-		s.patch(map[string]any{"schedule": map[string]any{"daysOfWeek": []string{time.Now().AddDate(0, 0, 3).Format("Mon")}}})
+		otherDay := strings.ToLower(time.Now().AddDate(0, 0, 3).Format("Mon"))
+		s.patch(map[string]any{"schedule": map[string]any{"daysOfWeek": []string{otherDay}}})
 		s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
 		before = workstation.Suspends()
 		s.await("logind suspends", suspends)

@@ -104,7 +104,9 @@ func (v *VM) connect() (err error) {
 // WithoutLogin runs a function while the test has no SSH session, and so cannot run commands.
 func (v *VM) WithoutLogin(run func()) {
 	v.t.Helper()
-	require.NoError(v.t, v.client.Close())
+	// A process that was left in the session would keep it. Both calls may find the connection ended.
+	_, _ = v.Output("sh", "-c", `loginctl terminate-session "$XDG_SESSION_ID"`)
+	_ = v.client.Close()
 	defer func() { require.NoError(v.t, v.qemu.Await("the SSH login", func() bool { return v.connect() == nil })) }()
 	run()
 }
