@@ -2,6 +2,7 @@ package hostscripts
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,8 +14,6 @@ func TestJoin_ReportsFirewallOfOwnerAndLeavesItClosed(t *testing.T) {
 	for _, test := range []struct{ program, script, says string }{
 		{"firewall-cmd", "echo running", "firewalld is active"},
 		{"firewall-cmd", "echo not running; exit 252", ""},
-		{"ufw", "echo Status: active", "it blocks the ports of kube-router (179) and the kubelet (10250)"},
-		{"ufw", "echo Status: inactive", ""},
 		{"iptables", "echo 'iptables v1.8.7 (nf_tables)'", "Do not save the firewall"},
 		{"iptables", "echo 'iptables v1.8.10 (nf_tables)'", ""},
 	} {
@@ -24,7 +23,18 @@ func TestJoin_ReportsFirewallOfOwnerAndLeavesItClosed(t *testing.T) {
 		require.Zero(t, status, output)
 		require.Contains(t, output, test.says)
 		require.Equal(t, test.says == "", output == "", output)
-		require.NotRegexp(t, "--add|--change|allow", h.read(t, "calls"))
+		require.NotRegexp(t, "--add|--change", h.read(t, "calls"))
+	}
+}
+
+func TestJoin_ReportsUfw(t *testing.T) {
+	t.Parallel()
+	for setting, reported := range map[string]bool{"ENABLED=yes": true, "# ENABLED=yes\nENABLED=no": false} {
+		h := newHost(t, os.Getenv("PATH"))
+		h.write(t, "etc/ufw/ufw.conf", setting+"\n")
+		status, output := h.joinAs(t, Join{KubeletPort: "10250"})
+		require.Zero(t, status, output)
+		require.Equal(t, reported, strings.Contains(output, "it blocks the ports of kube-router (179) and the kubelet (10250)"), output)
 	}
 }
 

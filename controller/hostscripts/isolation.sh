@@ -45,12 +45,12 @@ homes() {
 # on a file server that does not answer is printed as it is.
 real_directories() {
   grep '^/.' | sort -u | while IFS= read -r path; do
-    # shellcheck disable=SC2016 # for the inner shell
-    real=$(limit 5 sh -c 'cd -P "$0" && pwd' "$root$path" 2>/dev/null)
-    case $?:$path in
-      0:*) printf '%s\n' "${real#"$root"}" ;;
-      124:* | *:/media | *:/run/media) printf '%s\n' "$path" ;;
-    esac
+    real=$(limit 5 readlink -f "$root$path")
+    if [ $? = 124 ]; then
+      printf '%s\n' "$path"
+    elif [ -d "$real" ] || [ "$path" = /media ] || [ "$path" = /run/media ]; then
+      printf '%s\n' "${real#"$root"}"
+    fi
   done
 }
 

@@ -182,7 +182,7 @@ report_firewalls() {
   if system firewall-cmd --state >/dev/null; then
     say "firewalld is active. Unless it is set up as in docs/concepts/hosts.md, it blocks the traffic of pods, and $ports"
   fi
-  if system ufw status | grep -qx 'Status: active'; then
+  if grep -qsiE "^ENABLED=.?yes" "$root/etc/ufw/ufw.conf"; then
     say "ufw is active. Unless it is set up as in docs/concepts/hosts.md, it blocks $ports"
   fi
   if has_old_iptables; then
