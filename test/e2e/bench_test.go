@@ -41,7 +41,7 @@ func (s *environment) programs() string {
 	s.await("the agent is armed", s.armed)
 	info, cluster := s.node().Status.NodeInfo, "k0s and k0smotron are stand-ins"
 	if realK0s != "" {
-		cluster = "k0s " + s.onHost("k0s", "version") + " and k0smotron are real"
+		cluster = "k0s " + s.onHost("/usr/local/bin/k0s", "version") + " and k0smotron are real"
 	}
 	return fmt.Sprintf("The host has kubelet %s and %s; %s.", info.KubeletVersion, strings.Replace(info.ContainerRuntimeVersion, "://", " ", 1), cluster)
 }
@@ -64,9 +64,9 @@ func measureReclaims(b *testing.B, page *report.Page) {
 	s.onHost("systemctl", "unset-environment", "LOOPS")
 	s.cleanUpWith("true")
 	s.lendAgain()
-	own := s.reclaimed()
+	own := s.reclaimedByKubelet()
 	section.Rows = append(section.Rows, report.Row{
-		What: "clean-up commands of the user, so the kubelet kills the pods", Cells: []string{seconds(own.nodeGone), seconds(own.podsDead), "", "1"},
+		What: "clean-up commands of the user, so the kubelet kills the pods, except that of the DaemonSet", Cells: []string{seconds(own.nodeGone), seconds(own.podsDead), "", "1"},
 	})
 	page.Add(section)
 }

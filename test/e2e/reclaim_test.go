@@ -28,7 +28,7 @@ func TestHostScripts_OverSSH(t *testing.T) {
 			s.lendAgain()
 			s.onHost("test", "!", "-e", "/var/lib/5spot-host/node-deleted")
 			s.onHost("systemctl", "stop", "5spot-guard") // it would remove k0s, which the next step needs
-			s.reclaimed()
+			s.reclaimedByKubelet()
 			require.Equal(s, "loaded", s.unit("k0sworker", "LoadState"))
 			require.NotContains(s, s.onHost("cat", "/proc/mounts"), "k0s", "the cluster has its own mounts")
 		}},
@@ -77,8 +77,12 @@ func (s *environment) endsAJobWithoutK0smotron() {
 	}
 	s.await("the Job runs", func() bool { return pods("status.phase") == "Running" })
 	first := pods("metadata.name")
+	signals := func() int {
+		return strings.Count(s.onHost("journalctl", "-t", "5spot-guard"), "the Node was deleted after a request")
+	}
+	before := signals()
 	s.reclaimedWithoutK0smotron()
-	require.Contains(s, s.onHost("journalctl", "-t", "5spot-guard"), "the Node was deleted after a request")
+	require.Equal(s, before+1, signals())
 	failed := func() string { return s.kubectl("get", "job", "render", "-o", "jsonpath={.status.failed}") }
 	s.await("the Job has another pod, or has failed", func() bool {
 		return strings.TrimSpace(strings.ReplaceAll(pods("metadata.name"), first, "")) != "" || failed() != ""
@@ -135,10 +139,10 @@ func boundPods(program string, count int) string {
 		fmt.Fprintf(&manifests, `---
 apiVersion: v1
 kind: Pod
-metadata: {name: %s-%d, namespace: default}
+metadata: {name: %s-%d, namespace: default, labels: {app: %[1]s}}
 spec:
   hostNetwork: true
-  nodeName: %s
+  nodeName: %[3]s
   tolerations: [{operator: Exists}]
   automountServiceAccountToken: false
   containers: [{name: app, image: %q, imagePullPolicy: Never, command: [/%[1]s], env: [{name: WORK, value: "1"}]}]

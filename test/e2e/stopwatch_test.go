@@ -28,7 +28,7 @@ type reclaimTimes struct{ nodeGone, podsDead time.Duration }
 // reclaimed starts java beside working pods, and waits until the Machine is gone.
 func (s *environment) reclaimed() reclaimTimes {
 	s.startBusyPods()
-	times := s.timeReclaim()
+	times := s.timeReclaim(s.podProcesses())
 	s.endReclaim()
 	return times
 }
@@ -37,8 +37,19 @@ func (s *environment) reclaimed() reclaimTimes {
 func (s *environment) reclaimedWithoutK0smotron() reclaimTimes {
 	s.startBusyPods()
 	s.onHost("systemctl", "kill", "--signal=STOP", "test-ssh")
-	times := s.timeReclaim()
+	times := s.timeReclaim(s.podProcesses())
 	s.onHost("systemctl", "kill", "--signal=CONT", "test-ssh")
+	s.endReclaim()
+	return times
+}
+
+// reclaimedByKubelet is reclaimed with clean-up commands of the user, which leave the DaemonSet running.
+func (s *environment) reclaimedByKubelet() reclaimTimes {
+	s.startBusyPods()
+	times := s.timeReclaim(slices.DeleteFunc(s.podProcesses(), func(process string) bool {
+		comm, _ := os.ReadFile(process + "/comm") // empty if the process has ended
+		return string(comm) != "stubborn\n"
+	}))
 	s.endReclaim()
 	return times
 }
@@ -46,14 +57,14 @@ func (s *environment) reclaimedWithoutK0smotron() reclaimTimes {
 func (s *environment) startBusyPods() {
 	s.await("the agent is armed", s.armed)
 	s.apply(boundPods("stubborn", busyPods))
-	s.kubectl("wait", "pods", "--all", "--for=condition=Ready", "--timeout="+waitTimeout.String())
+	s.kubectl("wait", "pods", "--selector=app=stubborn", "--for=condition=Ready", "--timeout="+waitTimeout.String())
 	require.Equal(s, busyPods, s.count("stubborn"))
 	s.requireIdle()
 	<-time.After(settleTime)
 }
 
-func (s *environment) timeReclaim() reclaimTimes {
-	gone, dead := s.whenNodeIsGone(), s.whenDead(s.podProcesses())
+func (s *environment) timeReclaim(processes []string) reclaimTimes {
+	gone, dead := s.whenNodeIsGone(), s.whenDead(processes)
 	started := time.Now()
 	s.onHost("systemctl", "start", "owner")
 	s.await("the Node is out and the pods are dead", func() bool { return len(gone) > 0 && len(dead) > 0 })
