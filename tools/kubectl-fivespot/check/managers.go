@@ -67,8 +67,8 @@ func (c *Checker) manager(ctx context.Context, m manager, all []appsv1.Deploymen
 	switch {
 	case slices.ContainsFunc(own, func(d appsv1.Deployment) bool { return d.Status.ReadyReplicas > 0 }):
 		return nil
-	case len(own) == 0 && m.level != Error:
-		return nil
+	case m.level != Error && !slices.ContainsFunc(own, func(d appsv1.Deployment) bool { return setting(&d, "enable-controller") == m.role }):
+		return nil // it is optional, or its Deployment is reported as an error
 	case len(own) == 0:
 		return warning("no Deployment of "+m.product+" was found; unless it runs elsewhere, "+m.effect, "kubectl get deployments -A -l "+providerLabel)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
@@ -63,6 +64,18 @@ func TestAggregatedAPIs_WarnBeforeTheLentNodesLeave(t *testing.T) {
 	found := cluster{api: api, child: "lab", lent: []string{"ws-1"}}.aggregatedAPIs(t.Context())
 	require.Len(t, found, 1)
 	require.Contains(t, found[0].Message, "the API v1.ws-1.example.org has no pod outside lent Nodes")
+}
+
+func TestManagers_ReportOneDeploymentOnce(t *testing.T) {
+	all := fromYAML[appsv1.Deployment](t, "metadata: {labels: {cluster.x-k8s.io/provider: k0sproject-k0smotron}}, spec: {replicas: 0}")
+	var found []Finding
+	for _, m := range managers()[1:] {
+		found = append(found, (&Checker{}).manager(t.Context(), m, []appsv1.Deployment{all})...)
+	}
+	var report Report
+	report.add("managers", found...)
+	require.Len(t, report.Findings, 1)
+	require.Equal(t, Error, report.Level)
 }
 
 func TestDNS_WaitsForTheFirstNodeToTakePods(t *testing.T) {
