@@ -71,7 +71,7 @@ keep_advertisements() {
 # keep_bridges adds bridge_rule, unless the firewall has seen bridged frames before the join.
 keep_bridges() {
   for program in iptables ip6tables; do
-    if ! was_on net/bridge/bridge-nf-call-$program && ! bridge_rule $program -C 2>/dev/null; then
+    if ! was_on net/bridge/bridge-nf-call-$program && ! bridge_rule $program -C >/dev/null 2>&1; then
       bridge_rule $program -A
     fi
   done
