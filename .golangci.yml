@@ -1,6 +1,7 @@
 version: "2"
 
 run:
+  build-tags: [topology]
   allow-parallel-runners: true # another clone may be linted at the same time
 
 linters:

@@ -139,6 +139,10 @@ fuzz: ## Run each fuzz test for a minute (FUZZTIME)
 test-node: controlplane-node ## Test real nodes (systemd, containerd, kubelet) one at a time, and print their times; needs root
 	go test -count=1 -timeout=90m -parallel=1 -run='$(RUN)' -v ./test/e2e
 
+.PHONY: test-topology
+test-topology: controlplane-node ## Follow the manual with a hosted control plane, from the tutorial to the removal; needs root, K0S, K0SMOTRON and PROGRAMS
+	go test -tags=topology -count=1 -timeout=90m -v ./test/topology
+
 .PHONY: bats
 bats: ## Run the shell tool's tests alone
 	bats/run.sh

@@ -1,8 +1,8 @@
 // Package systemdnode boots a real systemd as PID 1 of a small Debian, in a container of
 // systemd-nspawn, for tests of what is installed on a host. /run/systemd/private, files, units and
-// jobs are real. The node shares the network of this machine, so that it can reach a control plane
-// on loopback. It gets no process events of the kernel, which exist only in the initial PID
-// namespace.
+// jobs are real. By default the node shares the network of this machine, so that it can reach a
+// control plane on loopback. It gets no process events of the kernel, which exist only in the
+// initial PID namespace.
 //
 // The package does not depend on what is installed.
 //

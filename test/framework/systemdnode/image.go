@@ -25,27 +25,28 @@ const (
 		"systemd-logind.service getty.target systemd-networkd.service systemd-resolved.service containerd.service ssh.service"
 )
 
-// image returns the directory of the root file system that all nodes share. If it does not exist,
-// one process at a time creates it.
-func image(t testing.TB) string {
+// Image returns the directory of the root file system that all nodes with these further packages
+// share. If it does not exist, one process at a time creates it, which needs the network.
+func Image(t testing.TB, further ...string) string {
 	t.Helper()
+	include := strings.Join(append([]string{packages}, further...), ",")
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
-	recipe := sha256.Sum256([]byte(suite + packages + masked))
+	recipe := sha256.Sum256([]byte(suite + include + masked))
 	dir := filepath.Join(cache, "5spot", fmt.Sprintf("systemd-node-%s-%s-%x", suite, runtime.GOARCH, recipe[:4]))
 	defer lock(t, dir+".lock")()
 	if _, err := os.Stat(dir); err == nil {
 		return dir
 	}
 	need(t, "debootstrap", "debootstrap")
-	bootstrap(t, dir+".new")
+	bootstrap(t, dir+".new", include)
 	require.NoError(t, os.Rename(dir+".new", dir))
 	return dir
 }
 
-func bootstrap(t testing.TB, dir string) {
+func bootstrap(t testing.TB, dir, include string) {
 	require.NoError(t, os.RemoveAll(dir)) // left by a run that was killed
-	out, err := exec.Command("debootstrap", "--variant=minbase", "--include="+packages, suite, dir).CombinedOutput()
+	out, err := exec.Command("debootstrap", "--variant=minbase", "--include="+include, suite, dir).CombinedOutput()
 	require.NoError(t, err, "debootstrap needs a Debian mirror: %s", out)
 	WriteFiles(t, dir, map[string]string{"etc/machine-id": ""})       // each node gets its own at boot
 	require.NoError(t, os.Remove(filepath.Join(dir, "etc/hostname"))) // contains the name of this machine

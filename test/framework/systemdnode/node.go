@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -38,6 +39,10 @@ type Options struct {
 	CgroupV1 bool
 	// SSH starts an SSH server, unless it is nil.
 	SSH *SSH
+	// Packages are further Debian packages of the image.
+	Packages []string
+	// Network is the path of a network namespace. Without it, the node shares that of this process.
+	Network string
 	// Args are further arguments of systemd-nspawn.
 	Args []string
 }
@@ -63,7 +68,7 @@ func Boot(t testing.TB, o Options) *Node {
 	disk, err := process.NewDir("node-")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, disk.Remove()) })
-	n := &Node{t: t, options: o, lower: image(t), layer: disk.Join()}
+	n := &Node{t: t, options: o, lower: Image(t, o.Packages...), layer: disk.Join()}
 	for _, dir := range []string{"upper", "work", "root"} {
 		require.NoError(t, os.Mkdir(filepath.Join(n.layer, dir), 0o755))
 	}
@@ -94,8 +99,12 @@ func (n *Node) Start() {
 func command(o Options, lower, layer string) *exec.Cmd {
 	args := []string{"--quiet", "--boot", "--register=no", "--keep-unit", "--machine=" + o.Name, "--link-journal=no", "--resolv-conf=off",
 		"--timezone=off", "--console=pipe"}
-	cmd := exec.Command("unshare", append([]string{"--mount", "--propagation=slave", "--pid", "--kill-child", "--mount-proc",
-		"./start.sh", lower, layer}, append(args, o.Args...)...)...)
+	start := []string{"unshare", "--mount", "--propagation=slave", "--pid", "--kill-child", "--mount-proc", "./start.sh", lower, layer}
+	if o.Network != "" { // /sys/class/net shows the namespace in which systemd-nspawn starts
+		start = append([]string{"nsenter", "--net=" + o.Network}, start...)
+		args = append(args, "--network-namespace-path="+o.Network)
+	}
+	cmd := exec.Command(start[0], slices.Concat(start[1:], args, o.Args)...)
 	cmd.Dir = filepath.Join(controlplane.Root(), "test", "framework", "systemdnode")
 	unified := "1"
 	if o.CgroupV1 {
@@ -119,7 +128,7 @@ func (n *Node) Path(name string) string { return filepath.Join(n.Root(), name) }
 
 // Enter returns a command that runs inside the node.
 func (n *Node) Enter(command ...string) *exec.Cmd {
-	return exec.Command("nsenter", append([]string{"-t", strconv.Itoa(n.leader), "-m", "-u", "-i", "-p", "-C", "--"}, command...)...)
+	return exec.Command("nsenter", append([]string{"-t", strconv.Itoa(n.leader), "-m", "-u", "-i", "-n", "-p", "-C", "--"}, command...)...)
 }
 
 // Run runs a command inside the node and returns its output. It fails the test if the command

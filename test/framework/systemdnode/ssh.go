@@ -16,9 +16,10 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/process"
 )
 
-// SSH is an SSH server on this machine's loopback interface. It accepts one key for every user of
-// the node.
+// SSH is an SSH server, by default on this machine's loopback interface. It accepts one key for
+// every user of the node.
 type SSH struct {
+	Host string
 	Port int
 	// Key is the private key in PEM form.
 	Key []byte
@@ -35,14 +36,14 @@ func NewSSH(t testing.TB) *SSH {
 	require.NoError(t, err)
 	key, err := ssh.NewPublicKey(public)
 	require.NoError(t, err)
-	return &SSH{Port: process.FreePort(), Key: pem.EncodeToMemory(block), authorized: ssh.MarshalAuthorizedKey(key)}
+	return &SSH{Host: "127.0.0.1", Port: process.FreePort(), Key: pem.EncodeToMemory(block), authorized: ssh.MarshalAuthorizedKey(key)}
 }
 
 func (s *SSH) files() map[string]string {
 	return map[string]string{
 		"etc/ssh/test_keys": string(s.authorized),
-		"etc/ssh/test_config": fmt.Sprintf("ListenAddress 127.0.0.1:%d\nAuthorizedKeysFile /etc/ssh/test_keys\nStrictModes no\n"+
-			"PermitRootLogin yes\nPidFile none\nUseDNS no\n", s.Port),
+		"etc/ssh/test_config": fmt.Sprintf("ListenAddress %s:%d\nAuthorizedKeysFile /etc/ssh/test_keys\nStrictModes no\n"+
+			"PermitRootLogin yes\nPidFile none\nUseDNS no\n", s.Host, s.Port),
 		"etc/systemd/system/test-ssh.service":              "[Service]\nType=notify\nRuntimeDirectory=sshd\nExecStart=/usr/sbin/sshd -D -e -f /etc/ssh/test_config\n",
 		"etc/systemd/system/multi-user.target.d/test.conf": "[Unit]\nWants=test-ssh.service\nAfter=test-ssh.service\n",
 	}
