@@ -95,7 +95,7 @@ func (o observed) state() (repair.State, time.Time) {
 	case replacement == v1alpha1.ReasonRemoving && !hostAway:
 		return repair.Joining, time.Time{}
 	case phase != v1alpha1.PhasePending && phase != v1alpha1.PhaseActive:
-	case o.node != nil && o.node.Ready && !agentconfig.Unarmed(o.sm, o.node):
+	case o.works():
 		return repair.Works, later(since(o.sm, v1alpha1.ConditionMachineReady), since(o.sm, v1alpha1.ConditionAgentReady))
 	case awaiting != nil && awaiting.Reason != v1alpha1.ReasonAgentNotArmed:
 		return repair.NoReadyNode, awaiting.LastTransitionTime.Time
@@ -110,6 +110,10 @@ func (o observed) state() (repair.State, time.Time) {
 		return repair.Joining, time.Time{}
 	}
 	return repair.Absent, time.Time{}
+}
+
+func (o observed) works() bool {
+	return o.node != nil && o.node.Ready && !agentconfig.Unarmed(o.sm, o.node)
 }
 
 // backSince returns when the unarmed Node became Ready. After an outage of the network, its agent reports

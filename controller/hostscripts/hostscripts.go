@@ -140,24 +140,17 @@ func data(join Join, config reclaim.Config) string {
 	write("download", join.Download)
 	write("k0s-directory", join.Directories...)
 	write("port", join.KubeletPort)
-	if !join.PortInProfile {
-		write("free-port", join.KubeletPort)
+	writeIf := func(set bool, kind, value string) {
+		if set {
+			write(kind, value)
+		}
 	}
-	if join.ExternalRuntime {
-		write("runtime", "external")
-	}
-	if join.LendWhileLocked {
-		write("desk", "lend-while-locked")
-	}
-	if join.ControllerCleansUp {
-		write("clean-up", "controller")
-	}
-	if join.Idle {
-		write("priority", "idle")
-	}
-	if join.StandardKubeletDirectory {
-		write("kubelet-directory", "standard")
-	}
+	writeIf(!join.PortInProfile, "free-port", join.KubeletPort)
+	writeIf(join.ExternalRuntime, "runtime", "external")
+	writeIf(join.LendWhileLocked, "desk", "lend-while-locked")
+	writeIf(join.ControllerCleansUp, "clean-up", "controller")
+	writeIf(join.Idle, "priority", "idle")
+	writeIf(join.StandardKubeletDirectory, "kubelet-directory", "standard")
 	write("command", config.MatchCommands...)
 	write("argv", config.MatchArgvSubstrings...)
 	return b.String()

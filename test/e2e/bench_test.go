@@ -57,8 +57,8 @@ func measureReclaims(b *testing.B, page *report.Page) {
 		Columns: []string{"`java` → Node gone", "`java` → last pod process ended", "Node gone → last pod process ended", "runs"},
 	}
 	s.reclaimed() // fills the caches
-	section.Rows = append(section.Rows, s.reclaimRow("the owner's program is idle", s.reclaimed))
-	section.Rows = append(section.Rows, s.reclaimRow("k0smotron cannot log in", s.reclaimedWithoutK0smotron))
+	section.Rows = append(section.Rows, s.reclaimRow("the owner's program is idle", s.reclaimed),
+		s.reclaimRow("k0smotron cannot log in", s.reclaimedWithoutK0smotron))
 	s.onHost("systemctl", "set-environment", fmt.Sprint("LOOPS=", runtime.NumCPU()))
 	section.Rows = append(section.Rows, s.reclaimRow("the owner's program uses all processors", s.reclaimed))
 	s.onHost("systemctl", "unset-environment", "LOOPS")

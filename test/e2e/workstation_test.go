@@ -101,7 +101,7 @@ func (s *environment) requireState(before sets.Set[string], scope string) {
 func (s *environment) joinsAsAGuest() {
 	s.lendWith(func(spec *v1alpha1.ScheduledMachineSpec) {
 		sample := s.markerSample()
-		spec.KillIfCommands = append(sample.KillIfCommands, "java")
+		spec.KillIfCommands = append([]string{"java"}, sample.KillIfCommands...)
 		spec.LendWhileLocked, spec.HostIsolation = sample.LendWhileLocked, v1alpha1.HostIsolationFull
 	})
 	s.await("the agent is armed", s.armed)

@@ -67,16 +67,21 @@ func (c *Checker) Run(ctx context.Context) Report {
 	report.add("policies", policies(ctx, c.API, "management", installManagement)...)
 	report.add("rights", slices.Concat(c.rightsToLend(ctx), c.rightsOfControllers(ctx))...)
 	c.addChildren(ctx, &report)
+	c.addMachines(ctx, &report, err)
+	return report
+}
+
+// addMachines adds the checks of the ScheduledMachines. listErr is the error of listing them.
+func (c *Checker) addMachines(ctx context.Context, report *Report, listErr error) {
 	switch {
-	case err != nil:
-		report.add("machines", unreadable("ScheduledMachines", err)...)
+	case listErr != nil:
+		report.add("machines", unreadable("ScheduledMachines", listErr)...)
 	case len(c.machines) == 0:
 		report.add("machines", Finding{Level: OK, Message: "none in " + c.place(), Next: "kubectl fivespot lend --help"})
 	default:
 		report.add("k0smotron", c.k0smotron(ctx)...)
-		c.fleet(ctx, &report)
+		c.fleet(ctx, report)
 	}
-	return report
 }
 
 func (c *Checker) place() string {
