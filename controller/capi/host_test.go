@@ -57,6 +57,7 @@ download https://get.k0s.sh
 k0s-directory /var/lib/k0s
 port 10250
 free-port 10250
+clean-up controller
 priority idle
 command $(id)
 argv '; touch /pwned; '

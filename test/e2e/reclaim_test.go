@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -77,12 +78,16 @@ func (s *environment) endsAJobWithoutK0smotron() {
 	}
 	s.await("the Job runs", func() bool { return pods("status.phase") == "Running" })
 	first := pods("metadata.name")
-	signals := func() int {
-		return strings.Count(s.onHost("journalctl", "-t", "5spot-guard"), "the Node was deleted after a request")
+	signals := func() []string {
+		return strings.Split(s.onHost("journalctl", "-t", "5spot-guard"), "Ending the pods, because ")
 	}
-	before := signals()
-	s.reclaimedWithoutK0smotron()
-	require.Equal(s, before+1, signals())
+	before := len(signals())
+	times := s.reclaimedWithoutK0smotron()
+	require.Len(s, signals(), before+1)
+	// On a slow machine, the agent's signal after five seconds may come first.
+	if times.nodeGone < 2*time.Second {
+		require.Regexp(s, "^the Node was deleted after a request", signals()[before])
+	}
 	failed := func() string { return s.kubectl("get", "job", "render", "-o", "jsonpath={.status.failed}") }
 	s.await("the Job has another pod, or has failed", func() bool {
 		return strings.TrimSpace(strings.ReplaceAll(pods("metadata.name"), first, "")) != "" || failed() != ""
