@@ -108,7 +108,7 @@ test: controlplane$(node) ## Run every test; the last line is the total
 	@hack/test.sh
 
 .PHONY: month
-month: ## Simulate four weeks of lent workstations, into docs/benchmarks/month.md; fails when an invariant is violated (four CPU-minutes)
+month: ## Simulate four weeks of lent workstations, into docs/benchmarks/month.md; fails when an invariant is violated (14 CPU-minutes)
 	go run ./test/bench/month -out docs/benchmarks/month.md
 
 .PHONY: bench-agent

@@ -74,7 +74,7 @@ them. The limit for pods beside a program also excludes the first minute of a No
 func breakdowns(t *testing.T) string {
 	var b strings.Builder
 	b.WriteString(`## When something breaks
-Each row is a world of five workstations that all suffer the incident. Four owners start the program
+Unless a row differs, it is a world of five workstations that all suffer the incident. Four owners start the program
 1 s, 1, 6 and 40 minutes later. After two hours they close it, and an administrator repairs what is
 marked with \*. The time until a host is lent again counts from then. The figures are those of the
 worst host, and the run fails if one stays out.
