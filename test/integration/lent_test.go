@@ -81,7 +81,9 @@ func testAgentLabel(t *testing.T, l *testenv.Environment, sm *v1alpha1.Scheduled
 		kubectl(t, l.Child, "label --overwrite node lent "+reclaim.LabelAgent+step.byHand)
 		patchSpec(t, l, sm, `{"killIfCommands":["java"]}`)
 		awaitCondition(t, l, sm, v1alpha1.ConditionAgentReady, metav1.ConditionFalse, step.reason)
-		require.Equal(t, cmp.Or(step.left, "enabled"), childNode(t, l, sm.Name).Labels[reclaim.LabelAgent])
+		eventually(t, func(c *assert.CollectT) { // the reason Installing may precede the label
+			require.Equal(c, cmp.Or(step.left, "enabled"), childNode(t, l, sm.Name).Labels[reclaim.LabelAgent])
+		})
 
 		patchSpec(t, l, sm, `{"killIfCommands":null}`)
 		eventually(t, func(c *assert.CollectT) {
