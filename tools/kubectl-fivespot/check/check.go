@@ -67,12 +67,12 @@ func (c *Checker) Run(ctx context.Context) Report {
 	report.add("policies", policies(ctx, c.API, "management", installManagement)...)
 	report.add("rights", slices.Concat(c.rightsToLend(ctx), c.rightsOfControllers(ctx))...)
 	c.addChildren(ctx, &report)
-	c.addMachines(ctx, &report, err)
+	c.checkMachines(ctx, &report, err)
 	return report
 }
 
-// addMachines adds the checks of the ScheduledMachines. listErr is the error of listing them.
-func (c *Checker) addMachines(ctx context.Context, report *Report, listErr error) {
+// checkMachines adds the checks of the ScheduledMachines. listErr is the error of listing them.
+func (c *Checker) checkMachines(ctx context.Context, report *Report, listErr error) {
 	switch {
 	case listErr != nil:
 		report.add("machines", unreadable("ScheduledMachines", listErr)...)
