@@ -11,8 +11,8 @@ tool() { go tool -modfile=tools/dev/go.mod "$@"; }
 module() { (cd "$1" && go mod download "$2" && go list -m -f '{{.Dir}}' "$2"); }
 conform() {
   # The schemas of the Prometheus operator and of k0smotron are not available here.
-  # hack/monitoring.sh checks the rules.
-  tool kubeconform -strict -summary -skip ServiceMonitor,PrometheusRule,K0smotronControlPlane,RemoteCluster,K0sWorkerConfig,RemoteMachine \
+  # hack/monitoring.sh checks the rules, and an integration test applies the sample schedules.
+  tool kubeconform -strict -summary -skip ServiceMonitor,PrometheusRule,K0smotronControlPlane,RemoteCluster,K0sWorkerConfig,RemoteMachine,TimeBasedSpotSchedule \
     -schema-location "$schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json" "$@"
 }
 
