@@ -14,10 +14,16 @@ status=0
 
 export GOGC=400 # compiler, linker and API servers need less time
 mapfile -t packages < <(go list ./...)
+run() {
+  go tool -modfile=tools/dev/go.mod gotestsum --format=pkgname --format-hide-empty-pkg --jsonfile="$work/run" \
+    -- -count=1 -vet=off -timeout=60m "$@" || status=1
+  cat "$work/run" >>"$work/events"
+}
+# The emulated workstation runs alone: beside the other tests it gets so little processor time that
+# its systemd gives up on services.
+run -run=^TestWorkstation_ ./test/e2e
 # The slowest packages come first. Most tests wait, so more run than there are processors.
-go tool -modfile=tools/dev/go.mod gotestsum --format=pkgname --format-hide-empty-pkg --jsonfile="$work/events" \
-  -- -count=1 -vet=off -timeout=60m -p="$(($(nproc) + 2))" -parallel="$((3 * $(nproc)))" ./test/e2e ./test/integration "${packages[@]}" ||
-  status=1
+run -skip=^TestWorkstation_ -p="$(($(nproc) + 2))" -parallel="$((3 * $(nproc)))" ./test/e2e ./test/integration "${packages[@]}"
 
 count() { grep -cE "^\{[^{]*\"Action\":\"$1\",\"Package\":\"[^\"]*\",\"Test\":" "$work/events"; }
 passed=$(count pass) failed=$(count fail) skipped=$(count skip)

@@ -27,7 +27,7 @@ import (
 func TestMain(m *testing.M) {
 	testenv.ControllerMain()
 	ctrl.SetLogger(logr.Discard())
-	os.Exit(m.Run())
+	m.Run()
 }
 
 // The commands of the tutorial run against real API servers, Cluster API and the controller. k0smotron

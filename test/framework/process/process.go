@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// readyTimeout is long because an emulated workstation may boot beside ten control planes.
+	// readyTimeout is long because ten control planes may start at once.
 	readyTimeout = 8 * time.Minute
 	stopTimeout  = time.Minute
 )
