@@ -34,5 +34,10 @@ install_files child 5spot-reclaim-agent
 for option in monitoring schedules admission/pod-security; do
   go tool -modfile=tools/dev/go.mod kustomize build "deploy/$option" >"$out/install-${option#*/}.yaml"
 done
-cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/monitoring/dashboard.json deploy/samples/* docs/start/tutorial.md "$out"
-git archive --format=tar HEAD 'docs/*.md' 'docs/*.svg' ':(glob)*.md' | gzip --no-name >"$out/5spot-docs-$version.tar.gz"
+cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/monitoring/dashboard.json deploy/samples/* "$out"
+# No other page is beside this copy, so its links become paths in the archive of the manual.
+sed -E -e 's|\[([^]]*)\]\(\.\./\.\./([^)]*)\)|\1 (\2)|g' -e 's|\[([^]]*)\]\(\.\./([^)]*)\)|\1 (docs/\2)|g' \
+  -e 's|\[([^]]*)\]\(([^#:)][^:)]*)\)|\1 (docs/start/\2)|g' docs/start/tutorial.md >"$out/tutorial.md"
+# The archive also has the files to which the manual links.
+git archive --format=tar HEAD 'docs/*.md' 'docs/*.svg' ':(glob)*.md' LICENSE deploy/samples 'testdata/*.md' testdata/conformance |
+  gzip --no-name >"$out/5spot-docs-$version.tar.gz"
