@@ -30,7 +30,10 @@ type Guard interface {
 // controller deletes it only when Jobs and volumes are ready for that.
 func (r *Reclaimer) reportDeletion(deleted node.Node) {
 	_, stored := reclaim.RequestFrom(deleted.Annotations, r.opts.Clock.Now())
-	requested := stored || r.pending != nil
+	// A watch that was broken has not delivered the agent's own write.
+	_, written := reclaim.RequestFrom(r.view.Node.Annotations, r.opts.Clock.Now())
+	unwatched := written && deleted.Older(r.view.Node)
+	requested := stored || unwatched || r.pending != nil
 	if deleted.UID == "" || !requested {
 		return
 	}

@@ -117,6 +117,18 @@ func TestDeletion_IsReportedOnlyAfterARequest(t *testing.T) {
 	}
 }
 
+func TestDeletion_IsReportedAfterABrokenWatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		last := node.Node{Name: "ws-1", UID: "uid-1", ResourceVersion: "100"}
+		a.run("java")
+		a.await(Requested)
+		a.views <- node.View{Standing: node.Gone, Node: node.Node{Name: last.Name}, Deleted: last}
+		synctest.Wait()
+		require.Equal(t, []string{"uid-1"}, a.guard.deleted)
+	})
+}
+
 func TestEscalation_NeedsARequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := armed(t)
