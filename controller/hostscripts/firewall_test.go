@@ -45,6 +45,7 @@ func TestCleanUp_MakesRulesReadableForOldIptables(t *testing.T) {
 	for _, test := range []struct{ version, save, want string }{
 		{"v1.8.7 (nf_tables)", "cat rules", rules},
 		{"v1.8.7 (nf_tables)", "head -n 3 rules; exit 1", ""},
+		{"v1.8.7 (nf_tables)", "echo '# Table filter contains incompatible base-chains'; cat rules", ""},
 		{"v1.8.7 (nf_tables)", "", ""}, // k0s has not unpacked its iptables
 		{"v1.8.7 (legacy)", "cat rules", ""},
 		{"v1.8.9 (nf_tables)", "cat rules", ""},

@@ -41,17 +41,27 @@ homes() {
   } | real_directories | sort -u
 }
 
-# real_directories prints those paths of its input that are directories, without symbolic links. One
-# on a file server that does not answer is printed as it is.
+# real_directories prints those paths of its input that are directories, without symbolic links. Of
+# one on a file server that does not answer, it follows only one link. The timeout of BusyBox gives 143.
 real_directories() {
   grep '^/.' | sort -u | while IFS= read -r path; do
     real=$(limit 5 readlink -f "$root$path")
-    if [ $? = 124 ]; then
-      printf '%s\n' "$path"
+    if [ $? -ge 124 ]; then
+      link_target "$path"
     elif [ -d "$real" ] || [ "$path" = /media ] || [ "$path" = /run/media ]; then
       printf '%s\n' "${real#"$root"}"
     fi
   done
+}
+
+# link_target PATH prints the target of a symbolic link without visiting it, or else the path.
+link_target() {
+  target=$(limit 5 readlink "$root$1")
+  case $target in
+    '') printf '%s\n' "$1" ;;
+    /*) printf '%s\n' "${target%/}" ;;
+    *) realpath -ms "${1%/*}/$target" ;;
+  esac
 }
 
 # hidden_directories prints the outermost directories with homes, sessions and removable disks. It
@@ -168,10 +178,13 @@ eviction_thresholds() {
     while [ ! -d "$path/" ]; do path=${path%/*}; done
     df -Pk "$path/" | awk 'NR == 2 && $4 > 0 { printf "nodefs.available %dMi 0s\n", $4 / 2048 }'
   fi
-  awk -v reserve="$(tr -d Mi <"$here/reserved-memory")" '$1 == "MemTotal:" && reserve > 1 {
-    sixteenth = $2 / 1024 / 16
-    printf "memory.available %dMi 1s\n", (sixteenth < reserve / 2) ? sixteenth : reserve / 2
-  }' "$root/proc/meminfo"
+  # The kubelet counts the active page cache as used, and an idle host never shrinks it.
+  awk -v reserve="$(tr -d Mi <"$here/reserved-memory")" '
+    function least(a, b) { return (a < b) ? a : b }
+    $1 == "MemTotal:" { total = $2 / 1024 }
+    $1 == "MemFree:" || $1 == "Inactive(file):" { available += $2 / 1024 }
+    END { if (reserve > 1) printf "memory.available %dMi 1s\n", least(total / 16, least(reserve, available ? available : total) / 2) }
+  ' "$root/proc/meminfo"
 }
 
 # eviction_flags prints soft thresholds, which leave the hard ones of k0s and of a worker profile in force.

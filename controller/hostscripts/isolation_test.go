@@ -62,6 +62,19 @@ func TestIsolation_HidesHomesWhereverTheyAre(t *testing.T) {
 	})
 }
 
+func TestIsolation_HidesLinkedHomesWhileTheirServerIsSilent(t *testing.T) {
+	t.Parallel()
+	silent := t.TempDir()
+	h := newWorkstation(t, silent+":"+os.Getenv("PATH"))
+	h.program(t, "readlink", `case $* in -f*/home/?*) exit 124 ;; esac; PATH=/usr/bin:/bin exec readlink "$@"`)
+	require.NoError(t, os.Rename(h.root+"/usr/local/bin/readlink", silent+"/readlink"))
+	h.touch(t, "home/eve/a")
+	require.NoError(t, os.Symlink("/nfs/ada/", h.root+"/home/ada"))
+	require.NoError(t, os.Symlink("../nfs/bob", h.root+"/home/bob"))
+	h.lend(t, Join{Isolation: "Files"})
+	require.Contains(t, h.read(t, mountsPath), "TemporaryFileSystem=/nfs/ada:ro\nTemporaryFileSystem=/nfs/bob:ro\n")
+}
+
 func TestIsolation_IsReportedOrRefusedIfHostLacksIt(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -191,4 +204,12 @@ func TestJoin_EvictsPodsBeforeOwnerLacksMemoryOrDisk(t *testing.T) {
 		h.lend(t, Join{Directories: []string{"/var/lib/k0s"}, Isolation: test.isolation, MemoryReserve: test.reserve})
 		require.Equal(t, "--eviction-soft="+test.limits+" --eviction-soft-grace-period="+test.periods, h.expand(t, EvictionFlags))
 	}
+}
+
+func TestJoin_EvictsNoPodsForThePageCache(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.write(t, "proc/meminfo", "MemTotal: 33554432 kB\nMemFree: 204800 kB\nMemAvailable: 25165824 kB\nInactive(file): 1024000 kB\n")
+	h.lend(t, Join{})
+	require.Contains(t, h.expand(t, EvictionFlags), "memory.available<600Mi ")
 }

@@ -82,7 +82,10 @@ has_old_iptables() { system iptables --version 2>/dev/null | grep -q ' v1\.8\.[0
 # port, and open all ports by saving and restoring that. Only the iptables of k0s may read them.
 rewrite_filter() {
   rules=$(limit 30 "$data_dir/bin/xtables-nft-multi" "$1-save" -c -t filter 2>/dev/null) || return
-  case $rules in *"] -A "*) printf '%s\n' "$rules" | system "$1-restore" -c -T filter ;; esac
+  case $rules in
+    *"# Table "*incompatible*) ;; # the restore would delete the chains that the owner has made with nft
+    *"] -A "*) printf '%s\n' "$rules" | system "$1-restore" -c -T filter ;;
+  esac
 }
 
 # restore_firewall runs before k0s reset, which deletes the iptables programs of k0s.

@@ -21,11 +21,16 @@ record_first_start() {
   if [ "$isolation" = Full ]; then
     {
       recorded file | grep ^/etc/cni/
-      find "$root/etc/cni/" -newer "$record/settings" 2>/dev/null | cut -c "$((${#root} + 1))-"
+      new_cni_files | cut -c "$((${#root} + 1))-"
     } | copy_files "$root" "$record/private"
   fi
   grep -sH . "$root/proc/sys/kernel/panic" "$root/proc/sys/kernel/panic_on_oops" >"$record/first-start"
 }
+
+# new_cni_files prints those since the join, also if mv or tar has kept their times. BusyBox lacks -cnewer.
+new_cni_files() {
+  find "$root/etc/cni/" -cnewer "$record/settings" || find "$root/etc/cni/" -newer "$record/settings"
+} 2>/dev/null
 
 # copy_cni_files copies the CNI files of the host to the cluster whenever they have changed. With Full
 # it leaves out the networks, because pods on one of the owner would be outside the firewall.

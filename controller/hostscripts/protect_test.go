@@ -50,6 +50,17 @@ func TestProtect_FullUsesOnlyCNIFilesOfTheJoin(t *testing.T) {
 	})
 }
 
+func TestProtect_FullUsesCNIFileWithOldTime(t *testing.T) {
+	t.Parallel()
+	h := newFirewalledHost(t, os.Getenv("PATH"))
+	h.lend(t, Join{Isolation: "Full"})
+	h.touch(t, "etc/cni/net.d/30-unpacked.conf")
+	h.sh(t, "-c", `cd "$0"; until touch "$1" && [ "$1" -nt var/lib/5spot-host/settings ]; do :; done; touch -t 200001010000 "$1"`,
+		h.root, "etc/cni/net.d/30-unpacked.conf")
+	h.protect(t, "once")
+	require.True(t, h.has(clustersNetworks+"30-unpacked.conf"))
+}
+
 func TestProtect_ReportsNetworkOutsideFirewallOnce(t *testing.T) {
 	t.Parallel()
 	h := newFirewalledHost(t, os.Getenv("PATH"))
