@@ -153,6 +153,7 @@ end_pods() (
     return
   fi
   kill_kubelet
+  kill_runtime
   each_pod_cgroup kill_cgroup
   printf 'Ending the pods, because %s\n' "$1"
   touch "$record/leaving"

@@ -152,6 +152,34 @@ func TestGuard_IgnoresNodeOfEarlierJoinAndStalePID(t *testing.T) {
 	require.EqualError(t, owners.Wait(), "signal: terminated")
 }
 
+func TestGuard_KillsOnlyTheRuntimeOfK0s(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.lend(t, Join{})
+		ends := map[*exec.Cmd]string{}
+		for _, process := range []struct{ cgroup, comm, end string }{
+			{"kubepods.slice/k0sworker.service", "containerd", "killed"},
+			{"systemd/system.slice/k0sworker.service", "containerd-shim", "killed"},
+			{"5spot.slice/k0sworker.service", "k0s", "terminated"},
+			{"system.slice/containerd.service", "containerd", "terminated"},
+			{"system.slice/docker-1.scope/system.slice/k0sworker.service", "containerd", "terminated"},
+		} {
+			cmd := exec.CommandContext(t.Context(), "sleep", "600")
+			require.NoError(t, cmd.Start())
+			h.write(t, "sys/fs/cgroup/"+process.cgroup+"/cgroup.procs", fmt.Sprintln(cmd.Process.Pid))
+			h.write(t, fmt.Sprintf("proc/%d/comm", cmd.Process.Pid), process.comm+"\n")
+			ends[cmd] = process.end
+		}
+		functions, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
+		h.sh(t, "-c", functions+`on_reclaim "$1"`, h.root+"/var/lib/5spot-host/guard.sh", "java", h.root)
+		for cmd, end := range ends {
+			require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+			require.EqualError(t, cmd.Wait(), "signal: "+end)
+		}
+	})
+}
+
 func TestGuard_LeavesDeletedNodeToCleanUpOfUser(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))

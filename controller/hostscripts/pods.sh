@@ -80,6 +80,18 @@ kill_kubelet() {
   esac
 } 2>/dev/null
 
+# kill_runtime kills containerd and its shims in the service of k0s. They would answer the end of each
+# container with several runs of runc, which take the processors for seconds. It starts no program.
+kill_runtime() {
+  for group in "$root"/sys/fs/cgroup/*.slice/k0sworker.service "$root"/sys/fs/cgroup/systemd/*.slice/k0sworker.service; do
+    while read -r pid; do
+      comm=
+      read -r comm <"$root/proc/$pid/comm"
+      case $comm in containerd | containerd-shim) kill -9 "$pid" ;; esac
+    done <"$group/cgroup.procs"
+  done
+} 2>/dev/null
+
 kill_pods() {
   each_pod_cgroup kill_cgroup
   kill_shims
