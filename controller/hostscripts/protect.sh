@@ -178,6 +178,7 @@ table inet fivespot {
     $(uplinks | sed 's/.*/oifname "&" accept/')
     $(echo "$api" | accept_to)
     meta oifkind "bridge" drop
+    meta oifkind "veth" drop
     meta oifkind "ipip" oifname "tun-*" accept
     ct status dnat accept
     ct status snat drop

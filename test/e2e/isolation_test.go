@@ -11,6 +11,8 @@ const (
 	inTheVPN  = "198.51.100.1/80"
 	inAVM     = "203.0.113.2/80"
 	onTheHost = "192.0.2.2/3000"
+	// inAContainer is a published port of the host.
+	inAContainer = "192.0.2.2/3001"
 )
 
 // answers reports whether a server answers a network namespace, or the host for "".
@@ -41,7 +43,7 @@ func (s *environment) isIsolated() {
 	})
 	pod := "/proc/" + s.unit("k0sworker", "MainPID") + "/root/run/netns/cni-test"
 	require.True(s, s.answers(pod, inTheLAN, "60"))
-	for _, server := range []string{inTheVPN, inAVM, onTheHost} {
+	for _, server := range []string{inTheVPN, inAVM, onTheHost, inAContainer} {
 		require.True(s, s.answers("", server, "60"), server)
 		require.False(s, s.answers(pod, server, "3"), server)
 	}

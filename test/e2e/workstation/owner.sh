@@ -30,6 +30,16 @@ ip address add 192.0.2.2/24 dev lan
 ip route add default via 192.0.2.1
 neighbour vpn 198.51.100.1
 ip address add 198.51.100.2/24 dev vpn
+# A container without a bridge, as Podman 3.0 has them, with a published port.
+neighbour ptp 172.16.16.1
+ip address add 172.16.16.2/24 dev ptp
+ip -n ptp route add default via 172.16.16.2
+nft -f - <<RULES
+table ip ptp {
+  chain others { type nat hook prerouting priority -100; tcp dport 3001 dnat to 172.16.16.1:80; }
+  chain host { type nat hook output priority -100; tcp dport 3001 dnat to 172.16.16.1:80; }
+}
+RULES
 # Two virtual machines on a bridge, beside a firewall that forwards nothing.
 ip link add br0 up type bridge
 ip address add 203.0.113.3/24 dev br0
