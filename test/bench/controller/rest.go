@@ -21,7 +21,7 @@ func (f fleet) atRest() report.Section {
 	return report.Section{
 		Title: "At rest",
 		How: fmt.Sprintf("%d ScheduledMachines with their Machines and Nodes in %d child clusters, all in schedule. "+
-			"The child clusters are one real control plane behind %d proxies that each list their own Nodes. Every kubelet renews its lease every 10 s and reports every 5 min, and every agent renews its state every 50 s. The share is the mean of %d s.",
+			"The child clusters are one real control plane behind %d proxies that each list their own Nodes. Every kubelet renews its lease every 10 s and reports every 5 min, and every agent renews its state every 50 s, the shorter of its two intervals. The share is the mean of %d s.",
 			len(machines), clusters, clusters, f.Scaled(120)),
 		Columns: []string{"share of one processor", "RSS"},
 		Rows: []report.Row{report.Row{
