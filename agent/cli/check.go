@@ -83,7 +83,7 @@ func warnings(c reclaim.Config) []string {
 // readConfig reads a configuration and returns an error where the agent would refuse it. A missing
 // file has its own explanation.
 func readConfig(ctx context.Context, env Env, path string) (config.Snapshot, error) {
-	file, err := config.ReadSnapshot(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
+	file, err := config.Read(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("there is no configuration file %s, so no process can match; --config names another file", path)
 	}

@@ -125,7 +125,7 @@ func firstView(ctx context.Context, env Env, o *options) node.View {
 }
 
 func newConfigStatus(ctx context.Context, env Env, path string) configStatus {
-	file, err := config.ReadSnapshot(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
+	file, err := config.Read(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
 	if err != nil {
 		return configStatus{File: path, Error: err.Error(), refused: !errors.Is(err, fs.ErrNotExist)}
 	}

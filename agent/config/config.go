@@ -65,13 +65,7 @@ func New(path string, check func(reclaim.Config) error, log *slog.Logger) *File 
 
 // Read reads the file once. A missing file is an error. check refuses a configuration that cannot be
 // used on this host; the entries that cause this are skipped with a warning.
-func Read(path string, check func(reclaim.Config) error) (c reclaim.Config, warnings []string, err error) {
-	s, err := ReadSnapshot(path, check)
-	return s.Config, s.Warnings, err
-}
-
-// ReadSnapshot is Read with all that the file says.
-func ReadSnapshot(path string, check func(reclaim.Config) error) (Snapshot, error) {
+func Read(path string, check func(reclaim.Config) error) (Snapshot, error) {
 	data, err := readStart(path)
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("reading the configuration: %w", err)
@@ -166,7 +160,7 @@ func (f *File) load() {
 // next returns the snapshot after reading the file once. A missing file means that there is nothing
 // to match. An invalid file changes nothing.
 func (f *File) next() Snapshot {
-	s, err := ReadSnapshot(f.path, f.check)
+	s, err := Read(f.path, f.check)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return Snapshot{Config: reclaim.Config{PollIntervalMS: reclaim.DefaultPollIntervalMS}}

@@ -75,7 +75,7 @@ func TestFile_SkipsWhatCheckRefusesUnlessNothingIsLeft(t *testing.T) {
 }
 
 func TestRead_StopsAtTheLimit(t *testing.T) {
-	_, _, err := Read("/dev/zero", refuseInit)
+	_, err := Read("/dev/zero", refuseInit)
 	require.ErrorContains(t, err, "/dev/zero: more than the limit")
 }
 

@@ -48,16 +48,6 @@ type Answer struct {
 	Status *v1alpha1.SpotScheduleStatus
 }
 
-// Read returns the schedule of a ScheduledMachine in any form. An error is that of schedule.Parse
-// or Resolve.
-func Read(ctx context.Context, from client.Reader, sm *v1alpha1.ScheduledMachine, now time.Time) (Answer, error) {
-	own, err := schedule.Parse(sm.Spec.Schedule)
-	if err != nil {
-		return Answer{}, err
-	}
-	return Resolve(ctx, from, sm, own, now)
-}
-
 // +kubebuilder:rbac:groups=spotschedules.5spot.finos.org,resources=*,verbs=get;list;watch
 
 // Resolve adds the provider's answer to own, the parsed spec.schedule. An error is a temporary one
