@@ -49,9 +49,12 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 		{"it completes its clean-up after a power cut", func(s *environment) {
 			// The clean-up waits for k0s to stop, so the power is cut in the middle of it.
 			s.onHost("sh", "-c", `set -e; cd /run/systemd/system; mkdir -p k0sworker.service.d
-printf '[Service]\nExecStop=sleep infinity\nTimeoutStopSec=infinity\n' >k0sworker.service.d/slow.conf
+printf '[Service]\nExecStopPost=sleep infinity\nTimeoutStopSec=infinity\n' >k0sworker.service.d/slow.conf
 systemctl daemon-reload; systemctl start owner`)
-			s.await("k0s is being stopped", func() bool { return s.unit("k0sworker", "ActiveState") == "deactivating" })
+			s.await("the pods are ended and k0s is being stopped", func() bool {
+				_, err := s.host.Output("test", "-e", "/var/lib/5spot-host/leaving")
+				return err == nil && s.unit("k0sworker", "ActiveState") == "deactivating"
+			})
 			workstation.CutPower()
 			workstation.Start()
 			s.awaitCleanHost()
