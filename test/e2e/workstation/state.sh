@@ -3,8 +3,8 @@
 # changes; with "all" it includes that.
 set -eu
 section() { sed "s/^/$1 /"; }
-# wtmp.db is the log of logins.
-find / -xdev \( -path /var/log/journal -o -path /var/log/wtmp.db -o -path /var/lib/containers -o -path /var/lib/systemd -o -path '/var/tmp/systemd-private-*' \) -prune \
+# wtmp.db is the log of logins. A power cut during a login leaves its SQLite journal.
+find / -xdev \( -path /var/log/journal -o -path '/var/log/wtmp.db*' -o -path /var/lib/containers -o -path /var/lib/systemd -o -path '/var/tmp/systemd-private-*' \) -prune \
   -o -printf 'file %p %M %U:%G %l\n'
 find /etc /opt/cni /usr/local -type f -exec cksum {} + | section content
 section user </etc/passwd
