@@ -64,7 +64,8 @@ func (r *Reader) Process(ctx context.Context, pid int) (match.Process, error) {
 func (r *Reader) Check(ctx context.Context, pid int, m *match.Matcher) (*Hit, error) {
 	suspect, readArgs, err := r.name(pid, m)
 	if err == nil && readArgs {
-		suspect, err = r.args(ctx, pid, m)
+		a := r.search(ctx, []int{pid}, m.MayMatchArgs)
+		suspect, err = a.found, a.err
 	}
 	if !suspect || err != nil {
 		return nil, err
@@ -98,11 +99,11 @@ func (r *Reader) each(ctx context.Context, pids []int, m *match.Matcher, yield f
 			return
 		}
 	}
-	for _, pid := range unsure {
-		if ctx.Err() != nil {
-			return
-		}
-		if suspect, _ := r.args(ctx, pid, m); !suspect {
+	for len(unsure) > 0 && ctx.Err() == nil {
+		a := r.search(ctx, unsure, m.MayMatchArgs)
+		pid := unsure[a.index]
+		unsure = unsure[a.index+1:]
+		if !a.found {
 			continue
 		}
 		if hit, _ := r.judge(ctx, pid, m); hit != nil && !yield(*hit) {
@@ -121,12 +122,6 @@ func (r *Reader) name(pid int, m *match.Matcher) (suspect, readArgs bool, err er
 	r.buf = content
 	suspect = m.MayMatchComm(comm(content))
 	return suspect, !suspect && m.ReadsArgs(comm(content)), nil
-}
-
-// args reports whether a process has to be judged because of its arguments.
-func (r *Reader) args(ctx context.Context, pid int, m *match.Matcher) (suspect bool, err error) {
-	cmdline, err := r.cmdline(ctx, pid)
-	return err == nil && m.MayMatchArgs(cmdline), err
 }
 
 // judge decides whether a process matches. It reads the arguments last, and only if they can change

@@ -2,72 +2,106 @@ package process
 
 import (
 	"context"
+	"sync/atomic"
 )
 
 // worker reads the arguments of processes, one at a time. If it is abandoned during a read, it ends
 // when that read returns.
 type worker struct {
-	pids    chan int
-	answers chan answer
+	searches chan search
+	answers  chan answer
+	// reading is the index in the search of the process that is being read, or abandoned.
+	reading atomic.Int64
+	// blockedPID is set before searches is closed.
+	blockedPID int
 }
 
+const abandoned = -1
+
+// search asks for the first of several processes whose arguments are wanted. Handing each of them to
+// the worker would cost more than reading it.
+type search struct {
+	pids   []int
+	wanted func(cmdline []byte) bool
+}
+
+// answer describes the process at which a search has stopped.
 type answer struct {
+	index   int
+	found   bool
 	cmdline []byte
 	err     error
-}
-
-func (fs *FS) startWorker() *worker {
-	w := &worker{pids: make(chan int, 1), answers: make(chan answer, 1)}
-	go func() {
-		var buf []byte
-		last := 0
-		for pid := range w.pids {
-			content, err := fs.cmdline(pid, buf)
-			if 0 < cap(content) && cap(content) <= maxKeptBytes {
-				buf = content
-			}
-			w.answers <- answer{content, err}
-			last = pid
-		}
-		fs.setBlocked(last, false)
-	}()
-	return w
 }
 
 // maxKeptBytes is the size up to which a buffer is reused.
 const maxKeptBytes = 256 << 10
 
+func (fs *FS) startWorker() *worker {
+	w := &worker{searches: make(chan search, 1), answers: make(chan answer, 1)}
+	go func() {
+		var buf []byte
+		for s := range w.searches {
+			var a answer
+			for i := 0; i < len(s.pids) && !a.found; i++ {
+				a = answer{index: i, err: ErrBlocked}
+				if fs.readable(s.pids[i]) {
+					a.cmdline, a.err = fs.cmdline(s.pids[i], buf)
+				}
+				if !w.reading.CompareAndSwap(int64(i), int64(i+1)) {
+					break
+				}
+				if 0 < cap(a.cmdline) && cap(a.cmdline) <= maxKeptBytes {
+					buf = a.cmdline
+				}
+				a.found = a.err == nil && s.wanted(a.cmdline)
+			}
+			w.answers <- a
+		}
+		fs.setBlocked(w.blockedPID, false)
+	}()
+	return w
+}
+
 // cmdline reads the arguments of a process in the worker. The result is valid until the next call.
 func (r *Reader) cmdline(ctx context.Context, pid int) ([]byte, error) {
-	if !r.fs.readable(pid) {
-		return nil, ErrBlocked
-	}
+	a := r.search(ctx, []int{pid}, func([]byte) bool { return true })
+	return a.cmdline, a.err
+}
+
+// search has the worker read the arguments of processes until they are wanted, or a read blocks.
+func (r *Reader) search(ctx context.Context, pids []int, wanted func(cmdline []byte) bool) answer {
 	if r.worker == nil {
 		r.worker = r.fs.startWorker()
 	}
-	r.worker.pids <- pid
+	w := r.worker
+	w.reading.Store(0)
+	w.searches <- search{pids, wanted}
 	defer r.timer.Stop()
-	for range 2 {
+	for last := int64(len(pids)); ; last = w.reading.Load() {
 		r.timer.Reset(r.timeout)
 		select {
-		case a := <-r.worker.answers:
-			return a.cmdline, a.err
+		case a := <-w.answers:
+			return a
 		case <-ctx.Done():
+			w.reading.Store(abandoned)
 			r.endWorker()
-			return nil, ctx.Err()
+			return answer{err: ctx.Err()}
 		case <-r.timer.C():
 		}
+		if last < int64(len(pids)) && w.reading.CompareAndSwap(last, abandoned) {
+			w.blockedPID = pids[last]
+			r.fs.setBlocked(w.blockedPID, true) // must come first, because the worker clears it when it ends
+			r.endWorker()
+			r.blocked(w.blockedPID)
+			return answer{index: int(last), err: ErrBlocked}
+		}
 	}
-	r.fs.setBlocked(pid, true) // must come first, because the worker clears it when it ends
-	r.endWorker()
-	r.blocked(pid)
-	return nil, ErrBlocked
 }
 
 // endWorker ends the worker, once a read in progress returns. A new one is started when needed.
 func (r *Reader) endWorker() {
 	if r.worker != nil {
-		close(r.worker.pids)
+		close(r.worker.searches)
 		r.worker = nil
 	}
 }
