@@ -201,8 +201,11 @@ func TestCleanUp_KillsOnlyShimsOfK0s(t *testing.T) {
 			return process
 		}
 		left, owners := shim("/run/k0s/containerd.sock"), shim("/run/containerd/containerd.sock")
+		container := sleeper(t)
+		h.write(t, "proc/"+strconv.Itoa(left.Process.Pid)+"/task/1/children", strconv.Itoa(container.Process.Pid)+" ")
 		h.cleanUp(t, "ws-1")
 		requireKilled(t, left)
+		requireKilled(t, container)
 		requireAlive(t, owners)
 	})
 }

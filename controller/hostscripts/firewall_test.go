@@ -56,6 +56,7 @@ func TestCleanUp_MakesRulesReadableForOldIptables(t *testing.T) {
 		h.touch(t, "restored")
 		h.program(t, "iptables", "echo 'iptables "+test.version+"'")
 		h.program(t, "iptables-restore", "cat >restored")
+		h.program(t, "logger", `echo "$*" >warned`)
 		if test.save != "" {
 			h.program(t, "xtables-nft-multi", test.save)
 			require.NoError(t, os.Mkdir(h.root+"/var/lib/k0s/bin", 0o700))
@@ -64,6 +65,7 @@ func TestCleanUp_MakesRulesReadableForOldIptables(t *testing.T) {
 		h.program(t, "xtables-nft-multi", "sed 's/ -m tcp --dport 22//' rules")
 		h.cleanUp(t, "ws-1")
 		require.Equal(t, test.want, h.read(t, "restored"), test)
+		require.Equal(t, strings.Contains(test.save, "incompatible"), h.has("warned"), test)
 	}
 }
 

@@ -157,19 +157,26 @@ func TestGuard_KillsOnlyTheRuntimeOfK0s(t *testing.T) {
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newWorkstation(t, path)
 		h.lend(t, Join{})
-		ends := map[*exec.Cmd]string{}
+		ends, previous := map[*exec.Cmd]string{}, 0
+		// A process without a cgroup is the child of the previous one.
 		for _, process := range []struct{ cgroup, comm, end string }{
 			{"kubepods.slice/k0sworker.service", "containerd", "killed"},
 			{"systemd/system.slice/k0sworker.service", "containerd-shim", "killed"},
+			{"", "container", "killed"},
 			{"5spot.slice/k0sworker.service", "k0s", "terminated"},
+			{"", "helper of k0s", "terminated"},
 			{"system.slice/containerd.service", "containerd", "terminated"},
 			{"system.slice/docker-1.scope/system.slice/k0sworker.service", "containerd", "terminated"},
 		} {
 			cmd := exec.CommandContext(t.Context(), "sleep", "600")
 			require.NoError(t, cmd.Start())
-			h.write(t, "sys/fs/cgroup/"+process.cgroup+"/cgroup.procs", fmt.Sprintln(cmd.Process.Pid))
+			list := "sys/fs/cgroup/" + process.cgroup + "/cgroup.procs"
+			if process.cgroup == "" {
+				list = fmt.Sprintf("proc/%d/task/1/children", previous)
+			}
+			h.write(t, list, fmt.Sprintln(cmd.Process.Pid))
 			h.write(t, fmt.Sprintf("proc/%d/comm", cmd.Process.Pid), process.comm+"\n")
-			ends[cmd] = process.end
+			ends[cmd], previous = process.end, cmd.Process.Pid
 		}
 		functions, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
 		h.sh(t, "-c", functions+`on_reclaim "$1"`, h.root+"/var/lib/5spot-host/guard.sh", "java", h.root)

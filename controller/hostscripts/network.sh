@@ -83,7 +83,9 @@ has_old_iptables() { system iptables --version 2>/dev/null | grep -q ' v1\.8\.[0
 rewrite_filter() {
   rules=$(limit 30 "$data_dir/bin/xtables-nft-multi" "$1-save" -c -t filter 2>/dev/null) || return
   case $rules in
-    *"# Table "*incompatible*) ;; # the restore would delete the chains that the owner has made with nft
+    *"# Table "*incompatible*) # the restore would delete the chains that the owner has made with nft
+      system logger -t 5spot-guard "$1 shows rules without their ports: do not save them before the next boot"
+      ;;
     *"] -A "*) printf '%s\n' "$rules" | system "$1-restore" -c -T filter ;;
   esac
 }

@@ -56,6 +56,15 @@ kill_cgroup() {
   done 2>/dev/null
 }
 
+# kill_with_children PID... kills shims and their containers, which are in no cgroup for pods if the
+# kubelet has cgroupsPerQOS turned off.
+kill_with_children() {
+  lists=
+  for pid; do lists="$lists $root/proc/$pid/task/*/children"; done
+  # shellcheck disable=SC2046,SC2086 # one argument for each file and process
+  kill -9 "$@" $(cat $lists </dev/null)
+}
+
 # kill_shims kills the container shims of k0s. Other runtimes on the host use another socket, and
 # the shims of a k0s in a container of the owner have a second PID there.
 kill_shims() {
@@ -66,7 +75,7 @@ kill_shims() {
     comm=
     IFS= read -r comm <"$process/comm"
     if [ "$comm" = containerd-shim ] && ! grep -q "^NSpid:.*[0-9][[:blank:]][0-9]" "$process/status"; then
-      case $(tr "\000" " " <"$process/cmdline") in *" /run/k0s/"*) kill -9 "${process##*/}" ;; esac
+      case $(tr "\000" " " <"$process/cmdline") in *" /run/k0s/"*) kill_with_children "${process##*/}" ;; esac
     fi
   done 2>/dev/null
 }
@@ -81,15 +90,17 @@ kill_kubelet() {
 } 2>/dev/null
 
 # kill_runtime kills containerd and its shims in the service of k0s. They would answer the end of each
-# container with several runs of runc, which take the processors for seconds. It starts no program.
+# container with several runs of runc, which take the processors for seconds. The read of bash would
+# skip processes, because it seeks in a list that changes.
 kill_runtime() {
-  for group in "$root"/sys/fs/cgroup/*.slice/k0sworker.service "$root"/sys/fs/cgroup/systemd/*.slice/k0sworker.service; do
-    while read -r pid; do
-      comm=
-      read -r comm <"$root/proc/$pid/comm"
-      case $comm in containerd | containerd-shim) kill -9 "$pid" ;; esac
-    done <"$group/cgroup.procs"
+  set --
+  # shellcheck disable=SC2013 # one word on each line
+  for pid in $(cat "$root"/sys/fs/cgroup/*.slice/k0sworker.service/cgroup.procs "$root"/sys/fs/cgroup/systemd/*.slice/k0sworker.service/cgroup.procs); do
+    comm=
+    read -r comm <"$root/proc/$pid/comm"
+    case $comm in containerd | containerd-shim) set -- "$@" "$pid" ;; esac
   done
+  kill_with_children "$@"
 } 2>/dev/null
 
 kill_pods() {
