@@ -1323,8 +1323,8 @@ spec:
                 - observedAt
                 type: object
               wake:
-                description: wake is the record of spec.wakeOnLAN since the schedule
-                  opened.
+                description: wake is the record of the recent attempts to wake the
+                  host, and of its refusal to join.
                 properties:
                   attempts:
                     description: attempts counts the attempts since the host last
@@ -2662,8 +2662,8 @@ spec:
                 - observedAt
                 type: object
               wake:
-                description: wake is the record of spec.wakeOnLAN since the schedule
-                  opened.
+                description: wake is the record of the recent attempts to wake the
+                  host, and of its refusal to join.
                 properties:
                   attempts:
                     description: attempts counts the attempts since the host last
