@@ -12,6 +12,10 @@ import (
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
+// providerWorkers is the number of hosts that k0smotron cleans at the same time. While more removals
+// wait for their deletes, Cluster API keeps it busy, and further requests would only delay them.
+const providerWorkers = 5
+
 // deleteMachine deletes the Machine and its infrastructure object, so that the provider cleans the
 // host.
 //
@@ -47,7 +51,9 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *scope, machine *unstr
 		return err
 	}
 	s.steps.MachineDeletedAt = r.doneAt(s, machine.GetDeletionTimestamp() != nil)
-	r.releaseHost(ctx, s, machine)
+	if r.deleting.Load() <= providerWorkers {
+		r.releaseHost(ctx, s, machine)
+	}
 	return nil
 }
 

@@ -57,7 +57,7 @@ func TestReclaim_PostponesTheCordonOnlyBesideOtherRemovals(t *testing.T) {
 		write, want time.Duration
 	}{
 		"alone":                           {0, slow, 0},
-		"after the deletes":               {99, fast, 3 * fast},
+		"after the deletes":               {99, fast, 2 * fast},
 		"a slow management cluster":       {1, slow, 2 * headStartDelay},
 		"a slow one that has many to end": {99, slow, headStartLimit},
 	} {

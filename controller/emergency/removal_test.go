@@ -263,6 +263,17 @@ func TestReconcile_EventsWaitForDeletesOfOtherMachines(t *testing.T) {
 	}
 }
 
+func TestReconcile_LeavesInfrastructureToClusterAPIWhileManyWait(t *testing.T) {
+	for others, left := range map[int32]bool{providerWorkers - 1: false, providerWorkers: true} {
+		f := newFixture(t)
+		r := f.reconciler()
+		r.deleting.Store(others)
+		f.reconcile(r)
+		require.False(t, exists(t, f.management, f.machine))
+		require.Equal(t, left, exists(t, f.management, f.infrastructure), others)
+	}
+}
+
 func TestReconcile_KillSwitch(t *testing.T) {
 	f := newFixture(t, func(f *fixture) { f.sm.Spec.KillSwitch, f.sm.Spec.KillIfCommands, f.node.Annotations = true, nil, nil })
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
