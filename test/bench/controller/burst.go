@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,46 +11,74 @@ import (
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
+// burstRounds is odd, for a median. A single round varies by a factor of two.
+const burstRounds = 3
+
 // burst removes a tenth of every cluster's Nodes at once.
 func (f fleet) burst() report.Section {
-	var ours, bare []lent
-	for _, machines := range f.byCluster {
-		n, namespace := max(1, len(machines)/10), machines[0].Namespace
-		ours, bare = append(ours, machines[:n]...), append(bare, named(namespace, "bare-"+namespace, n)...)
-	}
-	before, conflictsBefore := f.requests()
-	row, last := f.burstRow("controller, a tenth of all Nodes at once", ours, f.annotate)
-	for _, l := range ours {
-		f.awaitPhase(l, v1alpha1.PhaseDisabled) // after its events and final status
-	}
-	after, conflicts := f.requests()
-	requests := (after - before) / float64(len(ours))
+	var ours, bare []removals
+	var requests, conflicts float64
+	for round := range burstRounds {
+		var machines, peers []lent
+		for _, all := range f.byCluster {
+			n, namespace := max(1, len(all)/10), all[0].Namespace
+			machines = append(machines, all[round*n:][:n]...)
+			peers = append(peers, named(namespace, fmt.Sprint("bare-", round, "-", namespace), n)...)
+		}
+		before, conflictsBefore := f.requests()
+		ours = append(ours, f.removeAll(machines, f.annotate))
+		for _, l := range machines {
+			f.awaitPhase(l, v1alpha1.PhaseDisabled) // after its events and final status
+		}
+		after, conflictsAfter := f.requests()
+		if conflicts += conflictsAfter - conflictsBefore; round == 0 {
+			requests = (after - before) / float64(len(machines))
+		}
 
-	f.OK(each(writers, bare, func(l lent) error { return errors.Join(f.env.Admin.Create(f.Ctx, machineOf(l)), f.register(l)) }))
-	peer, bareLast := f.burstRow("bare deletes of as many Nodes and Machines", bare, func(l lent) error {
-		return errors.Join(f.env.ChildAdmin.Delete(f.Ctx, nodeOf(l)), f.env.Admin.Delete(f.Ctx, machineOf(l)))
-	})
+		f.OK(each(writers, peers, func(l lent) error { return errors.Join(f.env.Admin.Create(f.Ctx, machineOf(l)), f.register(l)) }))
+		bare = append(bare, f.removeAll(peers, func(l lent) error {
+			return errors.Join(f.env.ChildAdmin.Delete(f.Ctx, nodeOf(l)), f.env.Admin.Delete(f.Ctx, machineOf(l)))
+		}))
+	}
+	row, median, slowest := burstRow("controller, a tenth of all Nodes at once", ours)
+	peer, bareMedian, _ := burstRow("bare deletes of as many Nodes and Machines", bare)
 	return report.Section{
 		Title: "Many at once",
 		How: fmt.Sprintf("A tenth of every cluster's Nodes annotated at once, without pods. The time is measured from the first annotation until a watch "+
 			"reports that the DELETE of the Machine was accepted. For comparison, a loop deletes the same number of Nodes and Machines that have no "+
-			"ScheduledMachine, with the same number of concurrent requests: %d. Requests are counted until the phase is Disabled. One more "+
-			"follows a minute later, which copies the hold to an annotation.", writers),
-		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "machines"},
-		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, and ≤ 5 s", last <= min(6*bareLast, 5*time.Second)), peer, report.Row{
+			"ScheduledMachine, with the same number of concurrent requests: %d. The two take turns for %d rounds, and each row shows its median round. "+
+			"Requests are counted in the first round, until the phase is Disabled. One more follows a minute later, which copies the hold to an "+
+			"annotation. Cluster API does not run, so neither row has its requests.", writers, burstRounds),
+		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "last Machine of the slowest round", "machines"},
+		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, and ≤ 5 s", median <= 6*bareMedian && slowest <= 5*time.Second), peer, report.Row{
 			What:  "requests to the management API server for each removal",
-			Cells: []string{"", fmt.Sprintf("mean: %.1f requests; %.0f conflicts in all", requests, conflicts-conflictsBefore), "", "", fmt.Sprint(len(ours))},
-		}.Within("≤ 10, no conflicts", requests <= 10 && conflicts == conflictsBefore)},
+			Cells: []string{"", fmt.Sprintf("mean: %.1f requests; %.0f conflicts in all", requests, conflicts), "", "", "", fmt.Sprint(len(ours[0].took))},
+		}.Within("≤ 10, no conflicts", requests <= 10 && conflicts == 0)},
 	}
 }
 
-// burstRow calls remove for all machines, and measures when their Machines are deleted.
-func (f fleet) burstRow(what string, all []lent, remove func(lent) error) (_ report.Row, last time.Duration) {
+// removals is one round: when each Machine was deleted, and when the last request was answered.
+type removals struct {
+	took []time.Duration
+	sent time.Duration
+}
+
+func (r removals) last() time.Duration { return slices.Max(r.took) }
+
+// removeAll calls remove for all machines, and measures when their Machines are deleted.
+func (f fleet) removeAll(all []lent, remove func(lent) error) removals {
 	awaitDeleted := f.follow(f.env.Admin, machineList(), len(all), deleted)
 	began := time.Now()
 	f.OK(each(writers, all, remove))
-	annotated, took := time.Since(began), awaitDeleted(began)
+	sent := time.Since(began)
+	return removals{awaitDeleted(began), sent}
+}
+
+// burstRow shows the median round.
+func burstRow(what string, rounds []removals) (_ report.Row, median, slowest time.Duration) {
+	slices.SortFunc(rounds, func(a, b removals) int { return cmp.Compare(a.last(), b.last()) })
+	r, slowest := rounds[len(rounds)/2], rounds[len(rounds)-1].last()
 	return report.Row{What: what, Cells: []string{
-		report.MS(slices.Min(took)), report.MS(report.Quantile(took, 0.5)), report.MS(slices.Max(took)), report.MS(annotated), fmt.Sprint(len(all)),
-	}}, slices.Max(took)
+		report.MS(slices.Min(r.took)), report.MS(report.Median(r.took)), report.MS(r.last()), report.MS(r.sent), report.MS(slowest), fmt.Sprint(len(r.took)),
+	}}, r.last(), slowest
 }
