@@ -100,7 +100,11 @@ kill_runtime() {
     read -r comm <"$root/proc/$pid/comm"
     case $comm in containerd | containerd-shim) set -- "$@" "$pid" ;; esac
   done
-  kill_with_children "$@"
+  if [ -d "$root/sys/fs/cgroup/$cgroup_root/kubepods" ] || [ -d "$root/sys/fs/cgroup/cpu/$cgroup_root/kubepods" ]; then
+    kill -9 "$@" # kill_cgroup finds the containers faster
+  else
+    kill_with_children "$@"
+  fi
 } 2>/dev/null
 
 kill_pods() {
