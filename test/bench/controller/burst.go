@@ -48,7 +48,7 @@ func (f fleet) burst() report.Section {
 			"reports that the DELETE of the Machine was accepted. For comparison, a loop deletes the same number of Nodes and Machines that have no "+
 			"ScheduledMachine, with the same number of concurrent requests: %d. The two take turns for %d rounds, and each row shows its median round. "+
 			"Requests are counted in the first round, until the phase is Disabled. One more follows a minute later, which copies the hold to an "+
-			"annotation. Cluster API does not run, so neither row has its requests.", writers, burstRounds),
+			"annotation. A single removal needs two more, for its RemoteMachine. Cluster API does not run, so no row has its requests.", writers, burstRounds),
 		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "last Machine of the slowest round", "machines"},
 		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, and ≤ 5 s", median <= 6*bareMedian && slowest <= 5*time.Second), peer, report.Row{
 			What:  "requests to the management API server for each removal",
