@@ -58,7 +58,8 @@ func (s *environment) startBusyPods() {
 	s.await("the agent is armed", s.armed)
 	s.apply(boundPods("stubborn", busyPods))
 	s.kubectl("wait", "pods", "--selector=app=stubborn", "--for=condition=Ready", "--timeout="+waitTimeout.String())
-	require.Equal(s, busyPods, s.count("stubborn"))
+	// A container is ready before runc has executed its program.
+	s.await("the programs of the pods run", func() bool { return s.count("stubborn") == busyPods })
 	s.requireIdle()
 	<-time.After(settleTime)
 }
