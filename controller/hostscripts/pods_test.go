@@ -1,0 +1,57 @@
+package hostscripts
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/agent/proctest"
+)
+
+// The kernel writes cgroup.procs anew after each seek, without the processes that have ended.
+func TestKillRuntime_KillsEachShimOfARealCgroup(t *testing.T) {
+	proctest.NeedRoot(t)
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h, cgroup := newHost(t, path), newCgroupV2(t)
+		slice := filepath.Join(h.root, "sys/fs/cgroup/kubepods.slice")
+		require.NoError(t, os.MkdirAll(slice, 0o750))
+		require.NoError(t, os.Symlink(cgroup, filepath.Join(slice, "k0sworker.service")))
+		shims := make([]*exec.Cmd, 50)
+		for i := range shims {
+			shims[i] = exec.CommandContext(t.Context(), "sleep", "600")
+			require.NoError(t, shims[i].Start())
+			pid := shims[i].Process.Pid
+			require.NoError(t, os.WriteFile(filepath.Join(cgroup, "cgroup.procs"), fmt.Append(nil, pid), 0o600))
+			h.write(t, fmt.Sprintf("proc/%d/comm", pid), "containerd-shim\n")
+		}
+		h.sh(t, "-c", "root=$0\n"+code("pods.sh")+"\nkill_runtime", h.root)
+		ends := map[string]int{}
+		for _, shim := range shims {
+			require.NoError(t, shim.Process.Signal(syscall.SIGTERM))
+			ends[shim.Wait().Error()]++
+		}
+		require.Equal(t, map[string]int{"signal: killed": len(shims)}, ends)
+	})
+}
+
+// newCgroupV2 returns the directory of an empty cgroup of this machine.
+func newCgroupV2(t *testing.T) string {
+	t.Helper()
+	top := "/sys/fs/cgroup"
+	if !exists(top + "/cgroup.controllers") {
+		top += "/unified"
+	}
+	cgroup, err := os.MkdirTemp(top, "5spot-test-") //nolint:usetesting // a cgroup, not a temporary directory
+	if err != nil {
+		require.Empty(t, os.Getenv("CI"), "cannot create a cgroup of version 2: %v", err)
+		t.Skip("cannot create a cgroup of version 2:", err)
+	}
+	t.Cleanup(func() { require.NoError(t, os.Remove(cgroup)) })
+	return cgroup
+}
