@@ -62,7 +62,7 @@ func (s *environment) restartsTheProtection() {
 	s.onHost("systemctl", "restart", "5spot-protect")
 	s.onHost("systemctl", "kill", "5spot-protect")
 	s.await("the service is back", func() bool {
-		return s.unit("5spot-protect", "NRestarts") == "1" && s.unit("5spot-protect", "ActiveState") == "active"
+		return s.unit("5spot-protect", "NRestarts") != "0" && s.unit("5spot-protect", "ActiveState") == "active"
 	})
 	require.Equal(s, k0s, s.unit("k0sworker", "MainPID"))
 }

@@ -59,7 +59,7 @@ func (s *environment) followsTheSpec() {
 }
 
 func (s *environment) ignoresPods() {
-	s.apply(boundPods("java", 1))
+	s.applyBoundPods("java", 1)
 	s.await("java runs in the pod", func() bool { return s.runs("java") })
 	s.onHost("/usr/local/bin/5spot-reclaim-agent", "check") // exit code 0: no running process matches
 	require.False(s, s.requested())

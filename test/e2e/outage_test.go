@@ -56,7 +56,7 @@ func (s *environment) leavesByItself(outage func()) time.Duration {
 		return strings.Count(s.onHost("journalctl", "-t", "5spot-guard"), "has not acted on a request: process-match")
 	}
 	s.await("the agent is armed", s.armed)
-	s.apply(boundPods("stubborn", 1))
+	s.applyBoundPods("stubborn", 1)
 	s.await("the pod runs", func() bool { return s.runs("stubborn") })
 	before := signals()
 	outage()

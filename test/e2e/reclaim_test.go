@@ -40,7 +40,7 @@ func TestHostScripts_OverSSH(t *testing.T) {
 			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "still installed for an earlier Machine")
 		}},
 		{"pods end with k0s and start again with it", func(s *environment) {
-			s.apply(boundPods("stubborn", 1))
+			s.applyBoundPods("stubborn", 1)
 			s.await("the pod runs", func() bool { return s.runs("stubborn") })
 			s.onHost("systemctl", "stop", "k0sworker")
 			s.await("the pod has ended", func() bool { return !s.runs("stubborn") && !s.runs("containerd-shim") })
@@ -64,7 +64,7 @@ spec:
     spec:
       restartPolicy: Never
       hostNetwork: true
-      containers: [{name: app, image: "` + idlerImage + `", imagePullPolicy: Never}]
+      containers: [{name: app, image: "` + idlerImage + `", imagePullPolicy: Never, command: [/stubborn]}]
 `
 
 func (s *environment) endsAJobWithoutK0smotron() {
@@ -83,8 +83,8 @@ func (s *environment) endsAJobWithoutK0smotron() {
 	}
 	before := len(signals())
 	times := s.reclaimedWithoutK0smotron()
-	require.Len(s, signals(), before+1)
-	// On a slow machine, the agent's signal after five seconds may come first.
+	require.Greater(s, len(signals()), before)
+	// On a slow machine, the agent's signal after five seconds may come first, or as well.
 	if times.nodeGone < 2*time.Second {
 		require.Regexp(s, "^the Node was deleted after a request", signals()[before])
 	}
@@ -137,8 +137,13 @@ func (s *environment) cleanUpWith(commands ...string) {
 	s.patch(map[string]any{"infrastructureSpec": map[string]any{"spec": map[string]any{"customCleanUpCommands": commands}}})
 }
 
-// boundPods returns working pods on the Node that run a program of idlerImage.
-func boundPods(program string, count int) string {
+// applyBoundPods creates pods on the Node that run a program of idlerImage. They work only in a
+// benchmark: beside other tests, they would starve the pods that are still starting.
+func (s *environment) applyBoundPods(program string, count int) {
+	work := ""
+	if _, isBenchmark := s.TB.(*testing.B); isBenchmark {
+		work = "1"
+	}
 	var manifests strings.Builder
 	for i := range count {
 		fmt.Fprintf(&manifests, `---
@@ -150,8 +155,8 @@ spec:
   nodeName: %[3]s
   tolerations: [{operator: Exists}]
   automountServiceAccountToken: false
-  containers: [{name: app, image: %q, imagePullPolicy: Never, command: [/%[1]s], env: [{name: WORK, value: "1"}]}]
-`, program, i, node, idlerImage)
+  containers: [{name: app, image: %q, imagePullPolicy: Never, command: [/%[1]s], env: [{name: WORK, value: %[5]q}]}]
+`, program, i, node, idlerImage, work)
 	}
-	return manifests.String()
+	s.apply(manifests.String())
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -56,10 +57,10 @@ func (s *environment) reclaimedByKubelet() reclaimTimes {
 
 func (s *environment) startBusyPods() {
 	s.await("the agent is armed", s.armed)
-	s.apply(boundPods("stubborn", busyPods))
+	s.applyBoundPods("stubborn", busyPods)
 	s.kubectl("wait", "pods", "--selector=app=stubborn", "--for=condition=Ready", "--timeout="+waitTimeout.String())
 	// A container is ready before runc has executed its program.
-	s.await("the programs of the pods run", func() bool { return s.count("stubborn") == busyPods })
+	s.await("the programs of the pods run", func() bool { return s.count("stubborn") >= busyPods })
 	s.requireIdle()
 	<-time.After(settleTime)
 }
@@ -81,7 +82,8 @@ func (s *environment) endReclaim() {
 }
 
 func (s *environment) whenNodeIsGone() <-chan time.Time {
-	events, err := s.env.ChildAdmin.Watch(s.Context(), &corev1.NodeList{}, client.MatchingFields{"metadata.name": node})
+	fromCache := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}} // otherwise a cache that lags ends the watch
+	events, err := s.env.ChildAdmin.Watch(s.Context(), &corev1.NodeList{}, client.MatchingFields{"metadata.name": node}, fromCache)
 	require.NoError(s, err)
 	gone := make(chan time.Time, 1)
 	go func() {

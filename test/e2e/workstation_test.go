@@ -58,7 +58,7 @@ systemctl daemon-reload; systemctl start owner`)
 			workstation.CutPower()
 			workstation.Start()
 			s.awaitCleanHost()
-			require.Nil(s, s.node())
+			s.await("the Node is gone", func() bool { return s.node() == nil })
 			s.requireState(persistent, "")
 			s.shutDown(workstation, "shutdown while not lent")
 		}},
