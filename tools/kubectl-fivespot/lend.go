@@ -18,6 +18,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
@@ -35,6 +36,7 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 			return err
 		}
 		p.warnOfPodSecurity(cmd, wanted[0])
+		printNotes(cmd, o.keptNotes(wanted))
 	}
 	// The output of a real run ends up in logs, so only a dry run prints keys.
 	objects := []*unstructured.Unstructured{}
@@ -88,9 +90,11 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 	if err := cmp.Or(err, model.Use(o.sources)); err != nil {
 		return nil, err
 	}
-	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), wakeNotes(found.Hosts), o.returnNotes(model), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
+	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), wakeNotes(found.Hosts),
+		o.returnNotes(model), o.programNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
-	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)
+	typed := strings.ToLower(inventory.Clean(cmd.Flag("namespace").Value.String()))
+	return model.Build(found.Hosts, cmp.Or(typed, model.GetNamespace(), current, "default"), until)
 }
 
 // create validates all machines, then creates them. It returns those for which it succeeded.

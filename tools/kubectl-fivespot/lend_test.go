@@ -4,13 +4,16 @@ import (
 	"crypto/ed25519"
 	"encoding/pem"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/ssh"
+	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -69,6 +72,18 @@ func TestLend_CopiesModelWithoutItsState(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, out, "because today is in spec.schedule.except")
 	require.True(t, stored(t, api, "ws-7").Spec.Schedule.OpenUntil.Time.Equal(hours(2)))
+}
+
+func TestLend_NotesFlagsThatAnExistingMachineIgnores(t *testing.T) {
+	api := withModel(t)
+	for flags, noted := range map[string]bool{"--for=2h": false, "--for=2h --like=ws-1 --address=ws-1.test --programs=java": true} {
+		var stderr strings.Builder
+		command := (&plugin{out: io.Discard, now: time.Now, connect: func(clientcmd.ClientConfig) (client.Client, error) { return api, nil }}).command()
+		command.SetErr(&stderr)
+		command.SetArgs(strings.Fields("--kubeconfig=/dev/null -n=team-a lend ws-1 " + flags))
+		require.NoError(t, command.ExecuteContext(t.Context()))
+		require.Equal(t, noted, strings.Contains(stderr.String(), "only --for applies to ws-1"), stderr.String())
+	}
 }
 
 func TestLend_CreatesNothingAfterMistakeOrDryRun(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -90,7 +91,14 @@ func (o *lendOptions) check(names []string) error {
 			return fmt.Errorf("--column %s: give --from, and one of the fields name, %s", field, strings.Join(slices.Sorted(maps.Keys(o.host)), ", "))
 		}
 	}
+	mode := slices.IndexFunc(names, func(name string) bool { return name == "client" || name == "server" })
+	tooManyNames := len(names) > 1 || o.from != ""
+	version := lend.K0sVersion(inventory.Clean(o.k0sVersion))
 	switch {
+	case o.dryRun == "client" && mode >= 0 && tooManyNames:
+		return fmt.Errorf("--dry-run %s: write --dry-run=%[1]s", names[mode])
+	case version != "" && !regexp.MustCompile(`^v\d+\.\d+\.\d+`).MatchString(version):
+		return fmt.Errorf("--k0s-version %.40q: give a release of k0s, for example v1.36.3+k0s.2", o.k0sVersion)
 	case !slices.Contains([]string{"none", "client", "server"}, o.dryRun):
 		return fmt.Errorf("--dry-run=%s: choose none, client or server", o.dryRun)
 	case len(names) > 1:
@@ -134,10 +142,11 @@ func (o *lendOptions) until(now time.Time) (time.Time, error) {
 	}
 	text := strings.NewReplacer(" ", "", ",", ".", "minutes", "m", "minute", "m", "min", "m", "hours", "h", "hour", "h", "days", "d", "day", "d").
 		Replace(strings.ToLower(inventory.Clean(o.duration)))
-	duration, _ := time.ParseDuration(text) // 0 after an error
-	if days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 8); err == nil && strings.HasSuffix(text, "d") {
-		duration = time.Duration(days) * 24 * time.Hour
-	}
+	inHours := regexp.MustCompile(`^\d+(\.\d+)?d`).ReplaceAllStringFunc(text, func(days string) string {
+		number, _ := strconv.ParseFloat(strings.TrimSuffix(days, "d"), 64) // infinite after an error
+		return fmt.Sprintf("%fh", 24*number)
+	})
+	duration, _ := time.ParseDuration(inHours) // 0 after an error
 	if duration < time.Minute || duration > openLimit {
 		return time.Time{}, fmt.Errorf("--for %s: give a time from 1m to 7d, for example 1h", o.duration)
 	}
@@ -177,6 +186,9 @@ func (o *lendOptions) hosts(cmd *cobra.Command, names []string) (inventory.Inven
 		return inventory.Inventory{Hosts: []inventory.Host{host}}, err
 	case "-":
 		return inventory.Read(cmd.InOrStdin(), "stdin", fields, o.columns)
+	}
+	if _, err := os.Stat(o.from); err != nil {
+		o.from = inventory.Clean(o.from)
 	}
 	file, err := os.Open(o.from)
 	if err != nil {

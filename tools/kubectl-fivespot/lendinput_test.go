@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -16,6 +17,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -27,7 +29,8 @@ const twoHosts = "name,address\nws-2,ws-2.test\nws-3,ws-3.test\n"
 func dryRun(t *testing.T, inventory string, args ...string) (manifest, notes string) {
 	t.Helper()
 	var out, stderr bytes.Buffer
-	command := (&plugin{out: &out, now: time.Now}).command()
+	offline := func(clientcmd.ClientConfig) (client.Client, error) { return nil, errors.New("no cluster") }
+	command := (&plugin{out: &out, now: time.Now, connect: offline}).command()
 	command.SetErr(&stderr)
 	if inventory != "" {
 		command.SetIn(strings.NewReader(inventory))
@@ -67,10 +70,46 @@ func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 		{"", "ws-2 --address=fe80::1%$(id)", "^$", "contains shell syntax"},
 		{"", "ws-2 --address=Lender@ws-2.test", "user: Lender", "^$"},
 		{"", "ws-2 --address=ws-2.test --programs=studio*", `- studio\*`, `Warning: the program "studio\*": .*not as a pattern`},
+		{"", "ws-2 --address=ws-2.test --programs=Steam,/opt/IDEA", "- Steam", `^Warning: "Steam" does not match "steam"; .*\n$`},
+		{"", "ws-2 --address=ws-2.test --k0s-version=latest", "^$", `"latest": give a release of k0s`},
+		{"", "ws-2 --address=ws-2.test --k0s-version=1.36", "^$", `"1.36": give a release of k0s`},
+		{"", "ws-2 --address=ws-2.test --cluster-name=", "^$", "without a cluster, give --cluster-name and --k0s-version"},
+		{"", "ws-2 --address=ws-2.test -n='Team-A'", "namespace: team-a", "^$"},
+		{"", "ws-2 --address=ws-2.test --dry-run server", "^$", "write --dry-run=server"},
+		{twoHosts, "--dry-run client", "^$", "write --dry-run=client"},
+		{"", "server --address=ws-2.test", "name: server", "^$"},
 	} {
 		manifest, notes := dryRun(t, tt.inventory, strings.Fields(tt.flags+" --ssh-secret=k --timezone=UTC")...)
 		require.Regexp(t, tt.manifest, manifest, "%+v", tt)
 		require.Regexp(t, tt.notes, notes, "%+v", tt)
+	}
+}
+
+func TestLend_WarnsOfProgramsWithoutCommas(t *testing.T) {
+	_, notes := dryRun(t, twoHosts, "--ssh-secret=k", "--programs=idea steam")
+	require.Contains(t, notes, `"idea steam" is taken for one program`)
+}
+
+func TestLend_OpensAPastedPath(t *testing.T) {
+	manifest, notes := dryRun(t, "", "--ssh-secret=k", `--from= "`+file(t, twoHosts)+`"`)
+	require.Contains(t, manifest, "ws-3.test", notes)
+}
+
+func TestLend_NotesTheDaysOfAnotherOwner(t *testing.T) {
+	model := like(t, "\nmetadata:", "\nmetadata:\n  resourceVersion: '7'", "\n  schedule:", "\n  schedule:\n    except: ['2027-01-04']")
+	_, notes := dryRun(t, twoHosts, model)
+	require.Contains(t, notes, "spec.schedule.except is copied")
+}
+
+func TestLend_ReadsDays(t *testing.T) {
+	now := time.Now()
+	for text, hours := range map[string]time.Duration{"7d": 168, "1.5d": 36, "1,5 days": 36, "1d12h": 36, "7d1m": 0, "1d2d": 0, "d": 0, "99999999999d": 0} {
+		until, err := (&lendOptions{duration: text}).until(now)
+		if hours == 0 {
+			require.Error(t, err, text)
+			continue
+		}
+		require.Equal(t, now.Add(hours*time.Hour), until, text)
 	}
 }
 

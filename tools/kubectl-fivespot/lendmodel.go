@@ -34,7 +34,9 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 		return model, err
 	}
 	m, err := p.machines(editRole)
-	if err != nil {
+	if err != nil && o.dryRun == "client" {
+		return model, fmt.Errorf("%w; without a cluster, give --cluster-name and --k0s-version", err)
+	} else if err != nil {
 		return model, err
 	}
 	return model, model.Discover(ctx, m, m.namespace)

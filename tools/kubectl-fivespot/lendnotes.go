@@ -76,6 +76,35 @@ func (o *lendOptions) returnNotes(model lend.Model) []string {
 	return []string{fmt.Sprintf("Note: each unlock holds the machine out for %.10s, the spec.returnAfter of --like; %s suits a locked desk.", kept, lend.ReturnAfterLocked)}
 }
 
+// programNotes only warns, because some programs have such names, for example Xorg.
+func (o *lendOptions) programNotes() (notes []string) {
+	entries, _ := o.entries().([]any)
+	for _, entry := range entries {
+		switch name := fmt.Sprint(entry); {
+		case strings.Contains(name, "/"):
+		case strings.Contains(name, " "):
+			notes = append(notes, fmt.Sprintf("Warning: %.40q is taken for one program; separate several with commas.", name))
+		case name != strings.ToLower(name):
+			notes = append(notes, fmt.Sprintf("Warning: %.40q does not match %.40q; write it as ps -e shows it on the host.", name, strings.ToLower(name)))
+		}
+	}
+	return notes
+}
+
+// keptNotes points out that --for has opened machines to which the other flags did not apply.
+func (o *lendOptions) keptNotes(machines []*lend.Machine) []string {
+	var names []string
+	for _, m := range machines {
+		if m.Exists {
+			names = append(names, m.GetName())
+		}
+	}
+	if names == nil || o.duration == "" || o.onlyOpens() {
+		return nil
+	}
+	return []string{"Note: only --for applies to " + some(names) + ", because existing machines keep their spec; change it with kubectl edit sm."}
+}
+
 // zoneNotes warns if a host gets a time zone that may not be the user's.
 func (o *lendOptions) zoneNotes(hosts []inventory.Host) []string {
 	zone, known := localZone()

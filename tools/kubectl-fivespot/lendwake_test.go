@@ -23,7 +23,7 @@ func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 	for _, tt := range []struct{ inventory, flags, manifest, notes string }{
 		{"", one + mac + "--wake-address=192.0.2.255:7 --lend-while-locked", `(?s)lendWhileLocked: true.*port: 7`, "^$"},
 		{"name,ip,mac,WoL address\nws-2,ws-2.test,3c52820a1b2c,192.0.2.255", "", "macAddress", `wake-address="WoL address"`},
-		{"name,ip,mac\nws-2,ws-2.test,unknown", "", "", `not used: \["mac"\]`},
+		{"name,ip,mac\nws-2,ws-2.test,unknown", "", "", `give --wake-address\n.*not used: \["mac"\]`},
 		{"name,ip,mac\nws-2,ws-2.test,n/a", "--wake-address=192.0.2.255", "", "stdin:2: ws-2 has no mac-address, and is not woken"},
 		{"", one + model, "", "spec.wakeOnLAN is not copied"},
 		{"name,ip,mac\nws-2,ws-2.test,3c:52:82:0a:1b", "--wake-address=192.0.2.255", "^$", `stdin:2: mac-address "3c:52:82:0a:1b" is not valid`},

@@ -102,6 +102,9 @@ func parseHeader(cells []string, chosen map[string]string) *header {
 // unless the user has chosen between them.
 func (f *file) noteColumns() error {
 	if _, wakes := f.header.columns[WakeAddress]; !wakes && f.defaults[WakeAddress] == "" {
+		if _, found := f.header.columns[MAC]; found {
+			f.Notes = append(f.Notes, f.origin()+"to wake these hosts, give --"+WakeAddress)
+		}
 		delete(f.header.columns, MAC) // many exports have this column, and waking is opt-in
 	}
 	f.Columns = map[string]string{}

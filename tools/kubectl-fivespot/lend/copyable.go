@@ -31,6 +31,9 @@ func (m Model) Warnings(hosts int) (warnings []string) {
 	if m.Field("wakeOnLAN.macAddress") != "" {
 		warnings = append(warnings, "Note: spec.wakeOnLAN is not copied; --mac-address and --wake-address, or their columns, set it.")
 	}
+	if days, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("schedule.except")...); len(days) > 0 && m.stored() {
+		warnings = append(warnings, "Note: spec.schedule.except is copied, with any days that the owner of "+m.GetName()+" has added.")
+	}
 	entries, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("killIfCommands")...)
 	for _, entry := range entries {
 		if doubt := reclaim.Doubt(entry); doubt != "" {
