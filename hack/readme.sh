@@ -9,7 +9,7 @@ trap 'rm -rf "$work"' EXIT
 DEMO_SVG=$work/timeline.svg make --no-print-directory demo | tee "$work/output"
 
 sed -n -e '/ is in the child cluster/p; / java is running /{p; s/.*/.../p}' \
-  -e '/^\$ kubectl .* get sm /,+2p; /^Since exec of java/,/^  Node gone /p' \
+  -e '/^READY means /p; /^\$ kubectl .* get sm /,+2p; /^Since exec of java/,/^  Node gone /p' \
   -e '/^Reclaimed: /{s/^/...\n/; p}' "$work/output" >"$work/excerpt"
 milliseconds=$(awk '/^  Node gone / { print $3 }' "$work/excerpt")
 if [ -z "$milliseconds" ]; then

@@ -21,7 +21,8 @@ spec:
     timezone: Europe/Zurich
   # If empty, no agent is installed and requests are ignored. Use names of programs, not of
   # runtimes: "java" matches any JVM. The arguments are searched, too, so "idea" also matches
-  # "less ideas.md". An entry with a slash, such as "/bin/idea", is more exact.
+  # "less ideas.md". An entry with a slash, such as "/bin/idea", does not, but it misses a program
+  # that is started by its name alone. Case matters.
   killIfCommands: [idea, steam]
   # After a reclaim, the owner keeps the machine for this time. Then it joins again when the
   # schedule is open and the host allows it.
