@@ -13,7 +13,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/proctest"
 )
 
-// The kernel writes cgroup.procs anew after each seek, without the processes that have ended.
+// The kernel writes cgroup.procs again after each seek, without the processes that have ended.
 func TestKillRuntime_KillsEachShimOfARealCgroup(t *testing.T) {
 	proctest.NeedRoot(t)
 	t.Parallel()
