@@ -101,6 +101,12 @@ func (o *lendOptions) check(names []string) error {
 		return fmt.Errorf("--k0s-version %.40q: give a release of k0s, for example v1.36.3+k0s.2", o.k0sVersion)
 	case !slices.Contains([]string{"none", "client", "server"}, o.dryRun):
 		return fmt.Errorf("--dry-run=%s: choose none, client or server", o.dryRun)
+	}
+	return o.checkNames(names)
+}
+
+func (o *lendOptions) checkNames(names []string) error {
+	switch {
 	case len(names) > 1:
 		return fmt.Errorf("%q is a second name; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from", names[1])
 	case o.from != "" && (len(names) > 0 || *o.host[inventory.Address] != ""):
