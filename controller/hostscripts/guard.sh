@@ -154,7 +154,7 @@ end_pods() (
   fi
   kill_kubelet
   kill_runtime
-  each_pod_cgroup kill_cgroup
+  each_pod_cgroup kill_cgroup cpu
   printf 'Ending the pods, because %s\n' "$1"
   touch "$record/leaving"
   end_idle
@@ -175,11 +175,13 @@ on_deleted() {
 }
 
 # listen PIPE FUNCTION calls a function for each line that the agent writes into a named pipe. It has
-# a process of its own, because watch can wait for the API server for a long time.
+# a process of its own, because watch can wait for the API server for a long time. That process only
+# runs to end the pods, so it does not wait behind the program that has just started.
 listen() {
   if [ -p "$record/$1" ] || mkfifo -m 600 "$record/$1"; then
     while IFS= read -r line; do "$2" "$line"; done <>"$record/$1" &
     listeners="$listeners $!"
+    system renice -n -20 -p $! >/dev/null
   fi
 }
 

@@ -2,19 +2,18 @@
 # Functions that end the processes of the child cluster. They delete nothing. See common.sh for the
 # rules of quoting.
 
-# each_pod_cgroup FUNCTION calls a function for the cgroups of the pods of the child cluster, as the
-# cgroupfs and the systemd driver name them. Cgroups with these names elsewhere belong to clusters of
-# the owner, for example kind. On cgroup v1, each controller has its own hierarchy. That of
-# the processor comes first, because kill_cgroup raises the priority there.
+# each_pod_cgroup FUNCTION [CONTROLLER] calls a function for the cgroups of the pods of the child
+# cluster, as the cgroupfs and the systemd driver name them. Cgroups with these names elsewhere belong
+# to clusters of the owner, for example kind. On cgroup v1, each controller has its own hierarchy.
 each_pod_cgroup() {
-  top=$root/sys/fs/cgroup first="" slices="" stem=""
+  top=$root/sys/fs/cgroup slices="" stem=""
   if [ ! -e "$top/cgroup.controllers" ]; then
-    first=$top/cpu top="$top/*"
+    top=$top/${2-*}
   fi
   for part in $(printf %s "$cgroup_root" | tr /- " _") kubepods; do
     slices=$slices/$stem$part.slice stem=$stem$part-
   done
-  for pods in ${first:+"$first/$cgroup_root/kubepods" "$first$slices"} $top/"$cgroup_root"/kubepods $top"$slices"; do
+  for pods in $top/"$cgroup_root"/kubepods $top"$slices"; do
     if [ ! -d "$pods" ]; then
       continue
     elif [ -z "$cgroup_root" ] && owner_has_kubernetes; then
@@ -36,10 +35,10 @@ each_own_pod() {
   done
 }
 
-# kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them several times,
-# because they can fork before they are killed. They need the processor to end, and would otherwise
-# wait behind the container runtime and the program of the owner. The next start of k0s makes the
-# slice idle again.
+# kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them until it finds no new
+# one, because they can fork before they are killed. They need the processor to end, and would
+# otherwise wait behind the container runtime and the program of the owner. The next start of k0s
+# makes the slice idle again.
 kill_cgroup() {
   if [ "$cgroup_root" = kubepods.slice ] || [ "$cgroup_root" = 5spot.slice ]; then
     write_existing 0 "${1%/*}/cpu.idle"
@@ -49,10 +48,13 @@ kill_cgroup() {
   if [ -e "$1/cgroup.kill" ] && echo 1 >"$1/cgroup.kill"; then
     return
   fi
+  cgroup=$1
+  set -- -e 0
   for _ in 1 2 3 4 5; do
-    pids=$(find "$1" -name cgroup.procs -exec cat {} + | grep -vx 0) || return 0
+    pids=$(find "$cgroup" -name cgroup.procs -exec cat {} + | grep -vxF "$@") || return 0
     # shellcheck disable=SC2086 # one argument for each process
     kill -9 $pids
+    set -- "$@" -e "$pids"
   done 2>/dev/null
 }
 
@@ -84,9 +86,9 @@ kill_shims() {
 # before they have the condition DisruptionTarget. k0s waits five seconds until it starts another.
 kill_kubelet() {
   read -r pid <"$root/run/k0s/kubelet.pid" || return 0
-  case $(tr "\000" " " <"$root/proc/$pid/cmdline") in
-    *"kubelet "*"=/run/k0s/"*) kill -9 "$pid" ;;
-  esac
+  arguments=
+  read -r arguments <"$root/proc/$pid/cmdline" # without the zeros between them
+  case $arguments in *kubelet--*"=/run/k0s/"*) kill -9 "$pid" ;; esac
 } 2>/dev/null
 
 # kill_runtime kills containerd and its shims in the service of k0s. They would answer the end of each
@@ -107,7 +109,9 @@ kill_runtime() {
   fi
 } 2>/dev/null
 
+# kill_pods begins with the hierarchy in which kill_cgroup raises the priority.
 kill_pods() {
+  each_pod_cgroup kill_cgroup cpu
   each_pod_cgroup kill_cgroup
   kill_shims
 }

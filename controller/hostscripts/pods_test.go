@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -38,6 +39,17 @@ func TestKillRuntime_KillsEachShimOfARealCgroup(t *testing.T) {
 		}
 		require.Equal(t, map[string]int{"signal: killed": len(shims)}, ends)
 	})
+}
+
+func TestKillCgroup_ReadsUntilNoProcessIsNew(t *testing.T) {
+	t.Parallel()
+	h, parent, child := newHost(t, os.Getenv("PATH")), sleeper(t), sleeper(t)
+	// Processes stay in the list while they end.
+	h.logged(t, "find", fmt.Sprintf("echo %d; [ ! -e forked ] || echo %d; touch forked", parent.Process.Pid, child.Process.Pid))
+	h.sh(t, "-c", code("pods.sh")+"\nkill_cgroup $0", h.root)
+	require.Equal(t, 3, strings.Count(h.read(t, "calls"), "find"))
+	require.EqualError(t, parent.Wait(), "signal: killed")
+	require.EqualError(t, child.Wait(), "signal: killed")
 }
 
 // newCgroupV2 returns the directory of an empty cgroup of this machine.
