@@ -18,7 +18,6 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
-	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
@@ -91,10 +90,9 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 		return nil, err
 	}
 	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), wakeNotes(found.Hosts),
-		o.returnNotes(model), o.programNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
+		o.returnNotes(model), o.programNotes(), o.versionNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
-	typed := strings.ToLower(inventory.Clean(cmd.Flag("namespace").Value.String()))
-	return model.Build(found.Hosts, cmp.Or(typed, model.GetNamespace(), current, "default"), until)
+	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)
 }
 
 // create validates all machines, then creates them. It returns those for which it succeeded.

@@ -68,7 +68,7 @@ func TestLend_CopiesModelWithoutItsState(t *testing.T) {
 
 	sm.Spec.Schedule.Except = []string{"2026-12-17"}
 	require.NoError(t, api.Update(t.Context(), sm))
-	out, err = run(t, api, "lend", "ws-7", "--for=2h")
+	out, err = run(t, api, "lend", "ws-7", "--for=2h", "-n= Team-A")
 	require.NoError(t, err)
 	require.Contains(t, out, "because today is in spec.schedule.except")
 	require.True(t, stored(t, api, "ws-7").Spec.Schedule.OpenUntil.Time.Equal(hours(2)))

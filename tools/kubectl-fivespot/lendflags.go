@@ -93,12 +93,9 @@ func (o *lendOptions) check(names []string) error {
 	}
 	mode := slices.IndexFunc(names, func(name string) bool { return name == "client" || name == "server" })
 	tooManyNames := len(names) > 1 || o.from != ""
-	version := lend.K0sVersion(inventory.Clean(o.k0sVersion))
 	switch {
 	case o.dryRun == "client" && mode >= 0 && tooManyNames:
 		return fmt.Errorf("--dry-run %s: write --dry-run=%[1]s", names[mode])
-	case version != "" && !regexp.MustCompile(`^v\d+\.\d+\.\d+`).MatchString(version):
-		return fmt.Errorf("--k0s-version %.40q: give a release of k0s, for example v1.36.3+k0s.2", o.k0sVersion)
 	case !slices.Contains([]string{"none", "client", "server"}, o.dryRun):
 		return fmt.Errorf("--dry-run=%s: choose none, client or server", o.dryRun)
 	}

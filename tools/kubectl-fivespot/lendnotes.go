@@ -91,6 +91,14 @@ func (o *lendOptions) programNotes() (notes []string) {
 	return notes
 }
 
+// versionNotes only warns, because a host may get k0s from elsewhere.
+func (o *lendOptions) versionNotes() []string {
+	if version := lend.K0sVersion(inventory.Clean(o.k0sVersion)); version == "" || regexp.MustCompile(`^v\d+\.\d+\.\d+`).MatchString(version) {
+		return nil
+	}
+	return []string{fmt.Sprintf("Warning: --k0s-version %.40q cannot be downloaded; give a release of k0s, for example v1.36.3+k0s.2.", o.k0sVersion)}
+}
+
 // keptNotes points out that --for has opened machines to which the other flags did not apply.
 func (o *lendOptions) keptNotes(machines []*lend.Machine) []string {
 	var names []string

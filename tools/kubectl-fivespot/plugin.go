@@ -24,6 +24,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/internal/version"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
 // ClusterRoles of deploy/controller/rbac that the commands need.
@@ -52,14 +53,15 @@ func (p *plugin) command() *cobra.Command {
 		Short:         "Lend workstations, check and show them, and return reclaimed ones",
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		PersistentPreRunE: func(*cobra.Command, []string) error {
+		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			if p.output = strings.ToLower(p.output); !slices.Contains(formats(), p.output) {
 				return fmt.Errorf("--output %s: choose table, wide, json or yaml", p.output)
 			}
 			if p.output != "table" {
 				p.screen = 0
 			}
-			return nil
+			namespace := cmd.Flag("namespace").Value
+			return namespace.Set(strings.ToLower(inventory.Clean(namespace.String())))
 		},
 	}
 	root.SetOut(p.out)
