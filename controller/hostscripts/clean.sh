@@ -153,7 +153,7 @@ clean_up() (
     return 0
   fi
   if $installed; then
-    each_pod_cgroup kill_cgroup
+    each_pod_cgroup kill_cgroup cpu
   fi
   if has_record; then
     restore_host

@@ -175,13 +175,11 @@ on_deleted() {
 }
 
 # listen PIPE FUNCTION calls a function for each line that the agent writes into a named pipe. It has
-# a process of its own, because watch can wait for the API server for a long time. That process only
-# runs to end the pods, so it does not wait behind the program that has just started.
+# a process of its own, because watch can wait for the API server for a long time.
 listen() {
   if [ -p "$record/$1" ] || mkfifo -m 600 "$record/$1"; then
     while IFS= read -r line; do "$2" "$line"; done <>"$record/$1" &
     listeners="$listeners $!"
-    system renice -n -20 -p $! >/dev/null
   fi
 }
 

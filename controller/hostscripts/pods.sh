@@ -54,7 +54,7 @@ kill_cgroup() {
     pids=$(find "$cgroup" -name cgroup.procs -exec cat {} + | grep -vxF "$@") || return 0
     # shellcheck disable=SC2086 # one argument for each process
     kill -9 $pids
-    set -- "$@" -e "$pids"
+    [ ${#pids} -gt 100000 ] || set -- "$@" -e "$pids" # an argument has at most 128 KiB
   done 2>/dev/null
 }
 

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -43,13 +42,18 @@ func TestKillRuntime_KillsEachShimOfARealCgroup(t *testing.T) {
 
 func TestKillCgroup_ReadsUntilNoProcessIsNew(t *testing.T) {
 	t.Parallel()
-	h, parent, child := newHost(t, os.Getenv("PATH")), sleeper(t), sleeper(t)
-	// Processes stay in the list while they end.
-	h.logged(t, "find", fmt.Sprintf("echo %d; [ ! -e forked ] || echo %d; touch forked", parent.Process.Pid, child.Process.Pid))
-	h.sh(t, "-c", code("pods.sh")+"\nkill_cgroup $0", h.root)
-	require.Equal(t, 3, strings.Count(h.read(t, "calls"), "find"))
-	require.EqualError(t, parent.Wait(), "signal: killed")
-	require.EqualError(t, child.Wait(), "signal: killed")
+	// Processes stay in the list while they end. 0 stands for one of another PID namespace.
+	const stubs = `
+find() { echo 0; seq 1000001 $last; [ ! -e "$0/forked" ] || echo 7; touch "$0/forked"; }
+kill() { echo "$2 and $(($# - 2)) more"; }
+last=$1; kill_cgroup "$0"`
+	onEachShell(t, func(t *testing.T, path string) {
+		few, many := newHost(t, path), newHost(t, path)
+		_, kills := few.sh(t, "-c", code("pods.sh")+stubs, few.root, "1000003")
+		require.Equal(t, "1000001 and 2 more\n7 and 0 more\n", kills)
+		_, kills = many.sh(t, "-c", code("pods.sh")+stubs, many.root, "1017000")
+		require.Contains(t, kills, "1000001 and 17000 more", "the list is too long for an argument")
+	})
 }
 
 // newCgroupV2 returns the directory of an empty cgroup of this machine.
