@@ -49,12 +49,14 @@ kill_cgroup() {
     return
   fi
   cgroup=$1
+  # The patterns for grep: the PIDs killed so far, and 0, which stands for a process of another PID
+  # namespace. A list near the limit of 128 KiB for one argument is left out, and killed again.
   set -- -e 0
   for _ in 1 2 3 4 5; do
     pids=$(find "$cgroup" -name cgroup.procs -exec cat {} + | grep -vxF "$@") || return 0
     # shellcheck disable=SC2086 # one argument for each process
     kill -9 $pids
-    [ ${#pids} -gt 100000 ] || set -- "$@" -e "$pids" # an argument has at most 128 KiB
+    [ ${#pids} -gt 100000 ] || set -- "$@" -e "$pids"
   done 2>/dev/null
 }
 
@@ -87,7 +89,8 @@ kill_shims() {
 kill_kubelet() {
   read -r pid <"$root/run/k0s/kubelet.pid" || return 0
   arguments=
-  read -r arguments <"$root/proc/$pid/cmdline" # without the zeros between them
+  # read drops the NUL bytes between the arguments.
+  read -r arguments <"$root/proc/$pid/cmdline"
   case $arguments in *kubelet--*"=/run/k0s/"*) kill -9 "$pid" ;; esac
 } 2>/dev/null
 
