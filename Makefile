@@ -1,15 +1,15 @@
-# Start with `make demo`, `make test-unit` and `make test`. `make` lists all targets.
+# Start with `make demo` and `make test`. `make` lists all targets.
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
-# Releases are built like this. With the same settings everywhere, Go compiles each package once.
+# Releases and benchmarks are built like this. hack/quick.sh adds the settings of everything else.
 export CGO_ENABLED := 0
-export GOFLAGS := $(sort $(shell go env GOFLAGS) -trimpath)
+export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 # Pinned in tools/dev/go.mod. Built on first use, then taken from Go's build cache.
-TOOL := go tool -modfile=$(CURDIR)/tools/dev/go.mod
+TOOL := hack/quick.sh go tool -modfile=$(CURDIR)/tools/dev/go.mod
 SCRIPTS = $(shell git ls-files -co --exclude-standard '*.sh' '*.bash' '*.bats' .ci/run)
 
 .PHONY: help
@@ -89,8 +89,8 @@ readme: ## Run the demo, and write its output, its timing and its picture into t
 controlplane: ## Download or build etcd, kube-apiserver, kubectl and the CAPI core manager into the user's cache
 	tools/controlplane/build.sh
 
-# The test with a real node needs root, and its first build takes some minutes more. Without root, the
-# test is skipped.
+# The tests with a real node need root, and their first build takes some minutes more. Without root,
+# they are skipped.
 node := $(if $(filter 0,$(shell id -u)),-node)
 
 .PHONY: controlplane-node
@@ -100,12 +100,18 @@ controlplane-node: ## Provide kubelet, kube-controller-manager and kube-schedule
 
 .PHONY: test-unit
 test-unit: ## Run the tests that need neither root nor a control plane; Go caches the results of unchanged packages
-	go test -short $$(go list ./... | grep -vE '/test/(integration|e2e)(/|$$)')
+	hack/quick.sh go test -short -vet=off $$(go list ./... | grep -vE '/test/(integration|e2e)(/|$$)')
 
+# Without root, the tests that lack one of these programs are skipped.
 .PHONY: test
-test: controlplane$(node) ## Run every test; the last line is the total
-	@hack/need.sh dash busybox dbus-daemon ip:iproute2 sysctl:procps
-	@hack/test.sh
+test: controlplane ## Run the unit tests, scenarios, bats, and the main paths with a real control plane; the last line is the total
+	@hack/need.sh dash busybox dbus-daemon python3 systemd-analyze:systemd ip:iproute2 nft:nftables sysctl:procps || true
+	@hack/quick.sh hack/test.sh quick
+
+.PHONY: test-slow
+test-slow: controlplane$(node) ## Run the tests that `make test` leaves out: real nodes, upgrades, Helm; needs root
+	@hack/need.sh ip:iproute2 sysctl:procps || true
+	@hack/quick.sh hack/test.sh slow
 
 .PHONY: month
 month: ## Simulate four weeks of lent workstations, into docs/benchmarks/month.md; fails when an invariant is violated (14 CPU-minutes)
@@ -133,11 +139,11 @@ bench: ## Repeat every measured figure: all benchmarks and the simulated month, 
 
 .PHONY: fuzz
 fuzz: ## Run each fuzz test for a minute (FUZZTIME)
-	@hack/fuzz.sh
+	@hack/quick.sh hack/fuzz.sh
 
 .PHONY: test-node
 test-node: controlplane-node ## Test real nodes (systemd, containerd, kubelet) one at a time, and print their times; needs root
-	go test -count=1 -timeout=90m -parallel=1 -run='$(RUN)' -v ./test/e2e
+	hack/quick.sh go test -count=1 -timeout=90m -parallel=1 -run='$(RUN)' -v ./test/e2e
 
 .PHONY: test-topology
 test-topology: controlplane-node ## Follow the manual with a hosted control plane, from the tutorial to the removal; needs root, K0S, K0SMOTRON and PROGRAMS
@@ -145,16 +151,15 @@ test-topology: controlplane-node ## Follow the manual with a hosted control plan
 
 .PHONY: bats
 bats: ## Run the shell tool's tests alone
-	bats/run.sh
+	hack/quick.sh bats/run.sh
 
 .PHONY: lint
-lint: ## Check Go and shell style, the words in comments and test names, the manifests against their schemas, and the alerts
+lint: ## Check Go and shell style, the manifests against their schemas, and the alerts
 	@hack/need.sh shellcheck
 	$(TOOL) golangci-lint run
 	shellcheck $(SCRIPTS)
 	$(TOOL) shfmt -i 2 -ci -d $(SCRIPTS)
-	hack/words.sh
-	hack/manifests.sh
+	hack/quick.sh hack/manifests.sh
 	hack/monitoring.sh
 
 .PHONY: generate

@@ -1,9 +1,17 @@
 #!/usr/bin/env bash
-# run.sh [FILE.bats…] runs the given tests of the shell tool, or all of them. The last line is the
-# total. With CI set, a skipped test is a failure, because a prerequisite may be missing.
+# run.sh [FILE.bats…] runs the given tests of the shell tool, or all of them. It prints the total, and
+# on stderr a line for each file and the tests that have not passed. With CI set, a skipped test is a
+# failure, because a prerequisite may be missing.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")" || exit
-../hack/need.sh bats >&2 || exit
+(($#)) || set -- ./*.bats
+
+if ! directory=$(../hack/unpack.sh bats); then
+  echo "0 passed, 0 failed, $(cat "$@" | grep -c '^@test ') skipped"
+  [[ -z ${CI-} ]]
+  exit
+fi
+PATH=$PATH:$directory
 
 work=$(mktemp -d) || exit
 trap 'rm -rf "$work"' EXIT
@@ -15,17 +23,17 @@ CGO_ENABLED=0 go build -ldflags '-s -w' -o "$IDLER" ./idler || exit
 isolated=(unshare --pid --kill-child --mount-proc)
 "${isolated[@]}" true 2>/dev/null || isolated=()
 
-# The files run at the same time, because many tests wait. Each prints its results when it ends.
-(($#)) || set -- ./*.bats
-printf '%s\0' "$@" | xargs -0 -n 1 -P 0 "${isolated[@]}" bash -c '
-  tap=$(echo "# $0" && bats --formatter tap "$0")
-  status=$?
-  flock . cat <<<"$tap"
-  exit "$status"' | tee "$work/tap" >&2
-status=$(($? != 0))
-passed=$(grep -c '^ok ' "$work/tap")
-failed=$(grep -c '^not ok ' "$work/tap")
-skipped=$(grep -c '^ok .* # skip' "$work/tap")
-[[ -z ${CI-} || $skipped -eq 0 ]] || status=1
-echo "$((passed - skipped)) passed, $failed failed, $skipped skipped"
-exit "$status"
+# run_file FILE prints the total of a file. If bats fails without a failed test, that counts as one.
+run_file() {
+  local tap status=0 passed failed skipped total
+  tap=$("${isolated[@]}" bats --formatter tap "$1") || status=1
+  passed=$(grep -c '^ok ' <<<"$tap")
+  failed=$(grep -c '^not ok ' <<<"$tap")
+  skipped=$(grep -c '^ok .* # skip' <<<"$tap")
+  total="$((passed - skipped)) passed, $((failed > 0 ? failed : status)) failed, $skipped skipped"
+  flock . awk -v head="bats/${1##*/}: $total" 'NR == 1 { print head } !/^(1\.\.|ok )/ || / # skip/' <<<"$tap" >&2
+  echo "$total"
+}
+
+# The files run at the same time, because many tests wait.
+for file; do run_file "$file" & done | ../hack/total.sh

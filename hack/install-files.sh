@@ -15,7 +15,7 @@ case $role in
 esac
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-kustomize() { go tool -modfile=tools/dev/go.mod kustomize build "$1"; }
+kustomize() { hack/quick.sh go tool -modfile=tools/dev/go.mod kustomize build "$1"; }
 
 mkdir "$work/install"
 {

@@ -3,7 +3,7 @@
 # the spec of a PrometheusRule.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-PATH=$PATH:$(hack/prometheus.sh)
+PATH=$PATH:$(hack/unpack.sh prometheus promtool)
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

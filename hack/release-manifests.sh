@@ -32,7 +32,7 @@ install_files() {
 install_files management 5spot-controller
 install_files child 5spot-reclaim-agent
 for option in monitoring schedules admission/pod-security; do
-  go tool -modfile=tools/dev/go.mod kustomize build "deploy/$option" >"$out/install-${option#*/}.yaml"
+  hack/quick.sh go tool -modfile=tools/dev/go.mod kustomize build "deploy/$option" >"$out/install-${option#*/}.yaml"
 done
 cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/monitoring/dashboard.json deploy/samples/* "$out"
 # No other page is beside this copy, so its links become paths in the archive of the manual.

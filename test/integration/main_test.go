@@ -84,7 +84,7 @@ func runInEnvironment(ctx context.Context, m *testing.M) (code int, err error) {
 	if common.Process != nil {
 		common.End(syscall.SIGTERM)
 	}
-	if code == 0 && flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == "" {
+	if code == 0 && flag.Lookup("test.run").Value.String() == "" { // the tests of `make test` use every permission
 		err = requireUsedPermissions(ctx, shared)
 	}
 	return code, err
