@@ -18,12 +18,14 @@ const (
 	StatusUnchecked   = 77
 )
 
-// Exit statuses of DownloadCommand and StartedCommand.
+// Exit statuses of DownloadCommand and StartedCommand, and of the command with which the sample for
+// an address of the cluster's own gives up.
 const (
 	StatusNoDownload  = 80
 	StatusK0sExits    = 81
 	StatusCgroupV1    = 82
 	StatusNoAPIServer = 83
+	StatusNoAddress   = 84
 )
 
 // Commands that find out why a join fails. They run from the record of the host, because the guard
@@ -97,6 +99,9 @@ type Join struct {
 	KubeletPort string
 	// PortInProfile means that a worker profile may replace KubeletPort.
 	PortInProfile bool
+	// OwnDiskThresholds means that a flag or a worker profile may replace the kubelet's thresholds for
+	// free disk space. Otherwise the host refuses to join if it is below them.
+	OwnDiskThresholds bool
 }
 
 // File is a file to write on the host before any command runs.
@@ -146,6 +151,7 @@ func data(join Join, config reclaim.Config) string {
 		}
 	}
 	writeIf(!join.PortInProfile, "free-port", join.KubeletPort)
+	writeIf(join.OwnDiskThresholds, "disk-thresholds", "own")
 	writeIf(join.ExternalRuntime, "runtime", "external")
 	writeIf(join.LendWhileLocked, "desk", "lend-while-locked")
 	writeIf(join.ControllerCleansUp, "clean-up", "controller")

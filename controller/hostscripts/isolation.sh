@@ -5,12 +5,14 @@ isolation=$(values isolation)
 
 hides_files() { [ "$isolation" = Files ] || [ "$isolation" = Full ]; }
 
+# systemd_version prints a number, which is 0 without systemd.
+systemd_version() { system systemctl --version | sed -n '1s/^systemd \([0-9]*\).*/\1/p' | grep . || echo 0; }
+
 # namespace_obstacle prints why the cluster cannot have a mount namespace of its own, if so.
 namespace_obstacle() {
-  version=$(system systemctl --version | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
   if [ -n "$(values runtime)" ]; then
     echo "the runtime of --cri-socket has to see the mounts of the kubelet"
-  elif [ ! -d "$root/run/systemd/system" ] || [ "${version:-0}" -lt 239 ]; then
+  elif [ ! -d "$root/run/systemd/system" ] || [ "$(systemd_version)" -lt 239 ]; then
     echo "the host does not run systemd 239 or later"
   elif [ ! -d "$root/opt/cni" ] && [ ! -w "$root/opt" ]; then
     echo "/opt/cni cannot be created"
@@ -161,8 +163,8 @@ api_addresses() {
 # prepare_firewall fails if the host cannot load the rules of protect.sh. Before Linux 5.5 they would
 # match nothing.
 prepare_firewall() {
-  if [ "$isolation" != Full ]; then
-    return
+  if [ "$isolation" != Full ] || has_own_network; then
+    return 0
   fi
   case $(uname -r) in [2-4].* | 5.[0-4].*) return 1 ;; esac
   api_addresses | sed 's/^/api /' >>"$record/data"
@@ -174,9 +176,7 @@ prepare_firewall() {
 # period, the kubelet would also subtract that threshold from the memory of the pods.
 eviction_thresholds() {
   if hides_files; then
-    path=$root$(k0s_directories | head -n 1)
-    while [ ! -d "$path/" ]; do path=${path%/*}; done
-    df -Pk "$path/" | awk 'NR == 2 && $4 > 0 { printf "nodefs.available %dMi 0s\n", $4 / 2048 }'
+    df -Pk "$(existing "$(k0s_directories | head -n 1)")" | awk 'NR == 2 && $4 > 0 { printf "nodefs.available %dMi 0s\n", $4 / 2048 }'
   fi
   # The kubelet counts the active page cache as used, and an idle host never shrinks it.
   awk -v reserve="$(tr -d Mi <"$here/reserved-memory")" '

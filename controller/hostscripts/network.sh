@@ -14,6 +14,18 @@ ROUTER_SETTINGS='net/ipv4/conf/all/forwarding=1 net/ipv4/conf/default/forwarding
   net/ipv6/conf/all/forwarding=1 net/ipv6/conf/default/forwarding=1'
 BRIDGE_SETTINGS='net/bridge/bridge-nf-call-iptables=1 net/bridge/bridge-nf-call-ip6tables=1'
 
+# has_own_network reports whether k0s has a network namespace, and so changes no network of the host.
+has_own_network() { [ "$(recorded network)" = own ]; }
+
+# owner_runs_kubernetes is for the state of the kernel, which a Kubernetes sets up at each start. The
+# services are those of owner_has_kubernetes, whose file can be of another version.
+owner_runs_kubernetes() {
+  owner_has_kubernetes || return 1
+  set -- kubelet k3s k3s-agent rke2-server rke2-agent snap.k8s.kubelet snap.microk8s.daemon-kubelite
+  owner_has_k0s_controller || system systemctl --quiet is-active "$@" ||
+    system systemctl show --property=SubState "$@" | grep -q =start
+}
+
 record_network() {
   ls "$root/sys/module" >"$record/modules"
   # k0s loads this module in any case, and its settings do not exist before.
@@ -52,7 +64,7 @@ bundled() (
 # the cluster's chains and its rules in other chains. Podman has chains called CNI-, too, so these are
 # recognized by the IDs of the containers. The plugin portmap creates its common chains on demand.
 undo_rules() {
-  awk -v containers="$record/containers" -v shared="$(owner_has_kubernetes && echo 1)" \
+  awk -v containers="$record/containers" -v shared="$(owner_runs_kubernetes && echo 1)" \
     -v had_ports="$(grep -s CNI-HOSTPORT-DNAT "$record/nftables" | head -n 1)" '
     function clusters(chain) {
       return (chain in of_pod) || (!shared && chain ~ /^(KUBE-|cali-)/) || (!had_ports && !others && chain ~ /^CNI-HOSTPORT-/)
@@ -92,6 +104,9 @@ rewrite_filter() {
 
 # restore_firewall runs before k0s reset, which deletes the iptables programs of k0s.
 restore_firewall() {
+  if has_own_network; then
+    return
+  fi
   remove_own_rules
   for tables in xtables-nft-multi xtables-legacy-multi; do
     for family in iptables ip6tables; do
@@ -105,7 +120,7 @@ restore_firewall() {
     rewrite_filter iptables
     rewrite_filter ip6tables
   fi
-  if owner_has_kubernetes; then
+  if owner_runs_kubernetes; then
     return
   fi
   system ipset list -name | grep -E '^(inet6:)?(KUBE-|kube-router-|cali[46]0)' | while read -r name; do
@@ -209,21 +224,31 @@ restore_forwarding() {
   grep -s . "$record/advertisements" | while IFS= read -r file; do replace_setting "$file" 2 1; done
 }
 
+# unload_bridge_filter uses rmmod, because modprobe -r would also unload the module bridge, which
+# deletes the bridges of the owner.
+unload_bridge_filter() {
+  if is_new modules br_netfilter; then
+    system rmmod br_netfilter 2>/dev/null
+  fi
+}
+
 # restore_network leaves forwarding on if the owner has a new bridge: Docker, Podman or libvirt, if
 # started after the join, relies on it.
 # shellcheck disable=SC2086 # lists of settings
 restore_network() {
   stop_protection
-  if owner_has_kubernetes; then
+  if owner_runs_kubernetes; then
     return
   fi
-  restore_settings $KERNEL_SETTINGS $NETWORK_SETTINGS $BRIDGE_SETTINGS
+  restore_settings $KERNEL_SETTINGS
+  if has_own_network; then
+    unload_bridge_filter
+    return
+  fi
+  restore_settings $NETWORK_SETTINGS $BRIDGE_SETTINGS
   remove_routes
   remove_links
-  # modprobe -r would also unload the module bridge, which deletes the bridges of the owner.
-  if is_new modules br_netfilter; then
-    system rmmod br_netfilter 2>/dev/null
-  fi
+  unload_bridge_filter
   if ! $new_bridge; then
     restore_forwarding
   fi

@@ -88,7 +88,7 @@ func TestJoin_RefusesWhatWouldHarmOwner(t *testing.T) {
 		"battery with charger": {map[string]string{supply + "BAT0/status": "Discharging\n", supply + "AC/online": "1\n"}, ""},
 		"mouse":                {map[string]string{supply + "hid/status": "Discharging\n", supply + "hid/scope": "Device\n"}, ""},
 		"USB-C port":           {map[string]string{supply + "ucsi/status": "Discharging\n", supply + "ucsi/scope": "System\n", supply + "ucsi/type": "USB\n"}, ""},
-		"memory":               {map[string]string{"proc/meminfo": "MemTotal: 8388608 kB\nMemAvailable: 600000 kB\n"}, "such as that of ZFS uses it, set spec.memoryReserve"},
+		"memory":               {map[string]string{"proc/meminfo": "MemTotal: 8388608 kB\nMemAvailable: 600000 kB\n"}, "close some, or set spec.memoryReserve"},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
 		h.touch(t, "srv/scratch/images/a.tar")

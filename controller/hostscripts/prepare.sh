@@ -30,12 +30,18 @@ reset_left_over() {
   rm -rf "$here/kept"
 }
 
+# zfs_cache prints the KiB that ZFS gives back on demand, which the kernel does not count as available.
+zfs_cache() {
+  awk '{ bytes[$1] = $3 } END { spare = bytes["size"] - bytes["c_min"]; printf "%d\n", (spare > 0) ? spare / 1024 : 0 }' \
+    "$root/proc/spl/kstat/zfs/arcstats" 2>/dev/null
+}
+
 # reserved_memory prints the memory that pods cannot use. The default covers what is in use, plus a
 # sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
 # not start at all.
 reserved_memory() {
-  awk -v wanted="$(values reserve)" '$1 == "MemTotal:" { total = $2 }
-    $1 == "MemAvailable:" { used = total - $2 + total / 16 }
+  awk -v wanted="$(values reserve)" -v cache="$(zfs_cache)" '$1 == "MemTotal:" { total = $2 }
+    $1 == "MemAvailable:" { used = total - $2 - cache + total / 16 }
     END {
       size["Mi"] = 1024; size["Gi"] = 1024 * 1024; size["M"] = 1e6 / 1024; size["G"] = 1e9 / 1024; size["%"] = total / 100
       number = unit = wanted
@@ -103,6 +109,65 @@ on_battery() {
 # worker_runs also finds a k0s worker that was started without a service.
 worker_runs() { [ -e "$root/run/k0s/status.sock" ] && [ -e "$root/var/lib/k0s/kubelet.conf" ]; }
 
+# gets_own_network reports whether a file of the user gives k0s a network namespace. systemd before
+# 242 ignores that setting.
+gets_own_network() {
+  grep -qs '^NetworkNamespacePath=/' "$drop_ins"/*.conf && [ "$(systemd_version)" -ge 242 ]
+}
+
+# native_filter prints a table in which nft has made what iptables cannot show. kube-router replaces
+# these tables by what iptables shows, or exits if iptables refuses to.
+native_filter() {
+  system nft list chains | awk '$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2 }
+    table ~ /^ip6? filter$/ && / hook / && chain !~ /^(INPUT|FORWARD|OUTPUT)$/ { print table }'
+  if system iptables-save -t filter | grep -q '^# Table .*incompatible'; then
+    echo ip filter
+  fi
+} 2>/dev/null
+
+# check_network refuses if the cluster cannot share the network of the host.
+check_network() {
+  port=$(values free-port)
+  if [ -n "$port" ] && is_listening "$port"; then
+    refuse "$UNCHECKED" "a program uses the kubelet's port $port; stop it, or choose another with --profile, or --port in --kubelet-extra-args, in spec.bootstrapSpec"
+  fi
+  table=$(native_filter | head -n 1)
+  if [ -n "$table" ]; then
+    refuse "$UNCHECKED" "kube-router would delete its firewall in the nftables table \"$table\"; rename that table, or give the cluster an address of its own (docs/guides/own-address.md)"
+  fi
+}
+
+# existing PATH prints the innermost directory of a path that exists.
+existing() {
+  path=$root$1
+  while [ ! -d "$path/" ]; do path=${path%/*}; done
+  printf '%s/\n' "$path"
+}
+
+# has_less OPTION DIRECTORY PERCENT NEEDED reports whether less than that share of the space (-Pk) or
+# inodes (-Pi) of a disk would be free. Btrfs has no number of inodes.
+has_less() {
+  system df "$1" "$(existing "$2")" 2>/dev/null |
+    awk -v percent="$3" -v needed="$4" 'NR == 2 && $2 > 0 && $4 - needed < $2 * percent / 100 { low = 1 } END { exit !low }'
+}
+
+# check_disks refuses if the kubelet would take no pod with its default thresholds: 15 percent on the
+# disk with the images, which is the first, and 10 on its own. k0s itself needs up to a GiB.
+check_disks() {
+  percent=15
+  if [ -n "$(values runtime)" ]; then
+    percent=10
+  fi
+  while IFS= read -r directory; do
+    if has_less -Pk "$directory" $percent 1048576 || has_less -Pi "$directory" 5 0; then
+      refuse "$UNCHECKED" "the kubelet would take no pod, because the disk of ${directory:-/} is too full: it needs $percent% of the space plus 1 GiB, and 5% of the inodes; free some, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec"
+    fi
+    percent=10
+  done <<LIST
+$(k0s_directories)
+LIST
+}
+
 # check_host refuses if the cluster or its clean-up would take something from the owner.
 check_host() {
   if read_unit || [ -n "$(recorded machine)" ] || owner_has_k0s_controller || worker_runs; then
@@ -111,9 +176,11 @@ check_host() {
   if [ -n "$(values kubelet-directory)" ] && owner_has_kubernetes; then
     refuse "$UNCHECKED" "a Kubernetes of its owner uses /var/lib/kubelet; remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"
   fi
-  port=$(values free-port)
-  if [ -n "$port" ] && is_listening "$port"; then
-    refuse "$UNCHECKED" "a program uses the kubelet's port $port; stop it, or choose another with --profile, or --port in --kubelet-extra-args, in spec.bootstrapSpec"
+  if ! gets_own_network; then
+    check_network
+  fi
+  if [ -z "$(values disk-thresholds)" ]; then
+    check_disks
   fi
   foreign=$(k0s_directories | while IFS= read -r path; do foreign_file "$path"; done | head -n 1)
   if [ -n "$foreign" ]; then
@@ -137,7 +204,7 @@ reserve_memory() {
   elif [ -n "$(values reserve)" ]; then
     refuse "$UNCHECKED" "spec.memoryReserve $(values reserve) leaves pods less than 256Mi of its memory; set a lower value"
   fi
-  refuse "$UNCHECKED" "the programs that run on it leave pods less than 256Mi of its memory; if a cache such as that of ZFS uses it, set spec.memoryReserve"
+  refuse "$UNCHECKED" "the programs that run on it leave pods less than 256Mi of its memory; close some, or set spec.memoryReserve"
 }
 
 # write_record copies the scripts to the disk, and records the state of the host. Without the name of
@@ -153,6 +220,9 @@ write_record() {
     grep -E '^(token|file|created|clean-up|reserve|isolation|login|port|free-port|program|download) ' "$here/data"
     printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
     k0s_directories | sed 's/^/directory /'
+    if gets_own_network; then
+      echo "network own"
+    fi
   } >"$record/data"
   values uploaded | list_uploads "$(values token)" >"$record/uploads"
   record_network
@@ -208,5 +278,7 @@ prepare_host() {
     refuse "$UNCHECKED" "its units cannot be installed in $units"
   fi
   eviction_flags >"$here/eviction-flags"
-  report_firewalls
+  if ! has_own_network; then
+    report_firewalls
+  fi
 }

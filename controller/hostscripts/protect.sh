@@ -85,7 +85,7 @@ keep_bridges() {
 # prevent_reboot undoes the settings by which the kubelet reboots the host after an oops of the kernel,
 # except those from before its first start.
 prevent_reboot() {
-  if ! grep -qsx 10 "$root/proc/sys/kernel/panic" || owner_has_kubernetes; then
+  if ! grep -qsx 10 "$root/proc/sys/kernel/panic" || owner_runs_kubernetes; then
     return
   fi
   for kubelets in kernel/panic_on_oops=1 kernel/panic=10; do
@@ -214,12 +214,15 @@ protect() {
   if [ "$mounts" = private ]; then
     copy_cni_files
   fi
+  prevent_reboot
+  if has_own_network; then
+    return 0
+  fi
   if ! was_on net/ipv6/conf/all/forwarding; then
     keep_advertisements
   fi
   keep_bridges
   keep_masquerading
-  prevent_reboot
   if [ "$isolation" = Full ]; then
     report_networks
     free_port
@@ -236,8 +239,23 @@ once() {
   return 0
 }
 
+# quiet_ports turns IPv6 off on the host's end of each pod's interface, which as a port of a bridge
+# needs none. It would get a link-local address after a second or two, and for each new or removed
+# address Chromium aborts its requests. The monitor ends with the time limit of system.
+quiet_ports() {
+  while
+    system ip -oneline monitor link
+    [ $? = 124 ]
+  do :; done | while read -r _ link rest; do
+    case $rest in *" master kube-bridge "*) write_existing 1 "$root/proc/sys/net/ipv6/conf/${link%%[@:]*}/disable_ipv6" ;; esac
+  done
+} 2>/dev/null
+
 # repeat is normally stopped by the clean-up, but not if the owner has replaced k0s with his own.
 repeat() {
+  if ! has_own_network; then
+    quiet_ports &
+  fi
   while system sleep 10; do
     if [ ! -d "$record" ]; then
       remove_own_rules

@@ -5,9 +5,10 @@
 #   81  k0s exits
 #   82  k0s exits, and the host has cgroup v1
 #   83  the API server of the cluster does not answer
-# Usage: start.sh download|k0s [ROOT]. ROOT replaces / in tests.
+#   84  the cluster gets no address of its own; a command of the user reports that
+# Usage: start.sh download|k0s|no-address [ROOT]. ROOT replaces / in tests.
 # shellcheck source-path=SCRIPTDIR
-NO_DOWNLOAD=80 K0S_EXITS=81 CGROUP_V1=82 NO_API_SERVER=83
+NO_DOWNLOAD=80 K0S_EXITS=81 CGROUP_V1=82 NO_API_SERVER=83 NO_ADDRESS=84
 # Seconds in which k0s gets its credential or exits. After them, only the network is checked.
 START_LIMIT=15
 here=${0%/*} root=${2-}
@@ -24,10 +25,13 @@ fail() {
   exit "$1"
 }
 
-# is_unreachable URL reports whether curl gets no connection. Any answer counts, also a slow one.
+# is_unreachable URL [COMMAND...] reports whether curl, started by a command if given, gets no
+# connection. Any answer counts, also a slow one.
 is_unreachable() {
-  seconds=$(system curl --silent --head --location --insecure --connect-timeout 10 --max-time 20 \
-    --output /dev/null --write-out '%{time_connect}' --url "$1")
+  url=$1
+  shift
+  seconds=$(system "$@" curl --silent --head --location --insecure --connect-timeout 10 --max-time 20 \
+    --output /dev/null --write-out '%{time_connect}' --url "$url")
   case $?:$seconds in
     28:*[1-9]*) return 1 ;;
     [567]:* | 28:*) return 0 ;;
@@ -65,7 +69,10 @@ check_k0s() {
     system sleep 0.25
   done
   check_service
-  if [ -n "$server" ] && is_unreachable "$server" && ! has_credential; then
+  if [ "$(recorded network)" = own ]; then
+    set -- nsenter --net --mount --target "$(system systemctl show --value --property=MainPID k0sworker)"
+  fi
+  if [ -n "$server" ] && is_unreachable "$server" "$@" && ! has_credential; then
     fail $NO_API_SERVER "the API server $server does not answer"
   fi
 }
@@ -73,5 +80,6 @@ check_k0s() {
 case $1 in
   download) check_download ;;
   k0s) check_k0s ;;
+  no-address) fail $NO_ADDRESS "the cluster gets no address of its own" ;;
 esac
 exit 0

@@ -22,6 +22,8 @@ CPUWeight=1
 CPUWeight=idle
 IOWeight=1
 MemoryAccounting=yes
+# The owner and the guard need process IDs, too.
+TasksMax=25%
 UNIT
   cat >"$drop_ins/10-5spot-priority.conf" <<UNIT || return 1
 [Unit]

@@ -42,6 +42,9 @@ func ExplainFailure(failureMessage string) string {
 	case hostscripts.StatusNoAPIServer:
 		return "The host does not reach the API server of its cluster, probably because of a firewall. Open that port. " +
 			"On the host, the address is in: journalctl -t 5spot-join"
+	case hostscripts.StatusNoAddress:
+		return "The cluster gets no address of its own on the host. That needs Ethernet, busybox, DHCP, and a switch port that allows " +
+			"a second MAC address. On the host, the cause is in: journalctl -t 5spot-join"
 	case 0:
 		return explainLogin(failureMessage)
 	default:

@@ -15,6 +15,7 @@ func TestExplainFailure(t *testing.T) {
 		exited + "81":  "k0s exits at its start. On the host",
 		exited + "82":  "cgroup v1",
 		exited + "83":  "does not reach the API server",
+		exited + "84":  "no address of its own",
 		exited + "1":   "ended with status 1.",
 		"failed to connect to host: ssh: handshake failed: ssh: unable to authenticate": "cannot log in",
 		"failed to connect to host: dial tcp 192.0.2.1:22: connection timed out":        "Open the SSH port",

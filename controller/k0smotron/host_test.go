@@ -89,3 +89,14 @@ func TestJoinOf_LeavesPortToWorkerProfile(t *testing.T) {
 	both := map[string]any{"args": []any{"--profile=desk", "--kubelet-extra-args=--port=10260"}}
 	require.False(t, joinOf(&v1alpha1.ScheduledMachine{}, both).PortInProfile, "the flag overrides the profile")
 }
+
+func TestJoinOf_KnowsOwnDiskThresholds(t *testing.T) {
+	for argument, want := range map[string]bool{
+		`--kubelet-extra-args="--eviction-hard=nodefs.available<5Gi"`: true,
+		"--profile=desks": true,
+		"--kubelet-extra-args=--eviction-soft=nodefs.available<5Gi": false,
+	} {
+		join := joinOf(&v1alpha1.ScheduledMachine{}, map[string]any{"args": []any{argument}})
+		require.Equal(t, want, join.OwnDiskThresholds, argument)
+	}
+}

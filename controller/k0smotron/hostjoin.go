@@ -40,6 +40,7 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	arguments := fmt.Sprintln(others...)
 	join.ExternalRuntime, join.Directories = strings.Contains(arguments, "--cri-socket"), directoriesOf(arguments)
 	join.PortInProfile = strings.Contains(arguments, "--profile") && option(flags, "--port", `[0-9]+`) == ""
+	join.OwnDiskThresholds = strings.Contains(arguments, "--profile") || strings.Contains(flags, "--eviction-hard")
 	standard := regexp.MustCompile(`-root-dir[= "']+/var/lib/kubelet/?(["'\s]|$)`)
 	join.StandardKubeletDirectory = standard.MatchString(arguments + flags)
 	if !GetsCleanUp(sm) {
