@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // horizon limits every search. The rarest date that recurs is 29 February, up to eight years apart.
@@ -80,7 +82,7 @@ func (s Schedule) sameOffsetUntil(t, limit time.Time) time.Time {
 	case !change.After(t): // ZoneBounds takes a leap year for 365 days if a rule describes the zone
 		change = endOf(t, time.Hour)
 	}
-	return earlier(change, limit)
+	return times.Earlier(change, limit)
 }
 
 // searchEnd returns where a search from t can stop. A schedule without days of the month repeats
@@ -95,7 +97,7 @@ func (s Schedule) searchEnd(t time.Time) time.Time {
 	for _, excepted := range s.except {
 		dated = append(dated, excepted.end)
 	}
-	return earlier(t.Add(horizon), slices.MaxFunc(dated, time.Time.Compare).Add(23*24*time.Hour))
+	return times.Earlier(t.Add(horizon), slices.MaxFunc(dated, time.Time.Compare).Add(23*24*time.Hour))
 }
 
 // firstBefore is first up to end, within one offset.
@@ -123,9 +125,9 @@ func (s Schedule) at(t, wall time.Time) (active bool, until time.Time) {
 	closes, short := s.closes[midnight.Add(-24*time.Hour).Unix()]
 	switch {
 	case t.Before(s.openUntil):
-		return true, earlier(midnight, wall.Add(s.openUntil.Sub(t)))
+		return true, times.Earlier(midnight, wall.Add(s.openUntil.Sub(t)))
 	case t.Before(s.closedUntil):
-		return false, earlier(midnight, wall.Add(s.closedUntil.Sub(t)))
+		return false, times.Earlier(midnight, wall.Add(s.closedUntil.Sub(t)))
 	case !short:
 		return s.inWindow(wall, midnight)
 	case wall.Before(closes):
@@ -140,18 +142,11 @@ func (s Schedule) inWindow(wall, limit time.Time) (active bool, until time.Time)
 	for _, window := range s.windows {
 		covered, end := window.at(wall)
 		if covered {
-			return true, earlier(end, limit)
+			return true, times.Earlier(end, limit)
 		}
-		until = earlier(end, until)
+		until = times.Earlier(end, until)
 	}
 	return false, until
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
 }
 
 // wallClock returns what a clock in zone shows at t, as a UTC time, in which all days have 24 hours.

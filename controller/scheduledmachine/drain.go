@@ -16,6 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 const (
@@ -25,9 +26,9 @@ const (
 	// drainRetryInterval is the retry interval of a drain after an error of the child cluster's API
 	// server.
 	drainRetryInterval = 5 * time.Second
-	// volumeTimeout limits the wait for volumes after a drain. A kubelet reports every ten seconds, and
-	// a DaemonSet's pod may keep its volume.
-	volumeTimeout = 30 * time.Second
+	// unmountTimeout limits the wait for volumes after a drain. A kubelet reports every ten seconds,
+	// and a DaemonSet's pod may keep its volume.
+	unmountTimeout = 30 * time.Second
 	// expeditedDrainLimit limits the drain of a broken machine. Its owner cannot end a drain that a
 	// PodDisruptionBudget blocks, because there may be no agent.
 	expeditedDrainLimit = time.Minute
@@ -45,7 +46,7 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 		return wait{}, nil
 	}
 	if shutdown.DrainStartedAt == nil {
-		shutdown.DrainStartedAt = new(microtime(s.now))
+		shutdown.DrainStartedAt = new(times.Micro(s.now))
 	}
 	end := s.drainEnd()
 	if s.reached(end) {
@@ -118,9 +119,9 @@ func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
 	}
 	shutdown, timedOut := s.sm.Status.Shutdown, result == metrics.DrainTimedOut
 	if shutdown.DrainedAt == nil {
-		shutdown.DrainedAt = new(microtime(s.now))
+		shutdown.DrainedAt = new(times.Micro(s.now))
 	}
-	end := shutdown.DrainedAt.Add(volumeTimeout)
+	end := shutdown.DrainedAt.Add(unmountTimeout)
 	if s.reached(end) {
 		return wait{}, nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // holdCopyDelay is the time from the end of a removal until the annotation HoldAnnotation is
@@ -57,7 +58,7 @@ func (r *Reconciler) release(ctx context.Context, s *scope) error {
 		}
 	}
 	reclaimed := s.sm.Status.Reclaim
-	reclaimed.ReleasedAt, reclaimed.ReturnsAt = new(microtime(s.now)), nil
+	reclaimed.ReleasedAt, reclaimed.ReturnsAt = new(times.Micro(s.now)), nil
 	s.set(v1alpha1.ConditionReclaimed, no(v1alpha1.ReasonReleased, "The machine follows its schedule again"))
 	return nil
 }
@@ -134,7 +135,7 @@ func (r *Reconciler) disableSchedule(ctx context.Context, s *scope) error {
 		}
 	}
 	if reclaimed.ScheduleDisabledAt == nil {
-		reclaimed.ScheduleDisabledAt, reclaimed.ScheduleDisabledGeneration = new(microtime(s.now)), s.sm.Generation
+		reclaimed.ScheduleDisabledAt, reclaimed.ScheduleDisabledGeneration = new(times.Micro(s.now)), s.sm.Generation
 	}
 	return nil
 }

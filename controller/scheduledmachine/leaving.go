@@ -14,6 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/events"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/repair"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // bootstrapLimit is how long the deletion of a Machine waits for its bootstrap data. A provider that
@@ -44,7 +45,7 @@ func (s *scope) expeditedFrom() time.Time {
 // shutdown. After a pause of the Cluster the timeouts start again. Otherwise they would be over,
 // and the pods would be deleted without a drain.
 func (s *scope) beginShutdown() {
-	shutdown, now := s.sm.Status.Shutdown, microtime(s.now)
+	shutdown, now := s.sm.Status.Shutdown, times.Micro(s.now)
 	if shutdown == nil || shutdown.MachineUID != s.machine.GetUID() {
 		s.sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: s.machine.GetUID(), StartedAt: now}
 		return

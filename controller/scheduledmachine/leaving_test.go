@@ -18,6 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // dusk is the end of the schedule in these tests.
@@ -37,21 +38,21 @@ func shuttingDown(t *testing.T, later time.Duration) *scope {
 	s.machine.SetUID("m-1")
 	require.NoError(t, unstructured.SetNestedField(s.machine.Object, "ws-1", "status", "nodeRef", "name"))
 	s.cluster = capi.EmptyCluster(capi.V1Beta2)
-	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: microtime(dusk)}
+	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk)}
 	return s
 }
 
 func TestBeginShutdown(t *testing.T) {
-	later := microtime(dusk.Add(time.Minute))
+	later := times.Micro(dusk.Add(time.Minute))
 	for name, tt := range map[string]struct {
 		change func(*v1alpha1.ScheduledMachineStatus)
 		want   v1alpha1.ShutdownStatus
 	}{
 		"continues the recorded shutdown": {
 			func(status *v1alpha1.ScheduledMachineStatus) {
-				status.Shutdown.DrainStartedAt = ptr.To(microtime(dusk.Add(time.Second)))
+				status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk.Add(time.Second)))
 			},
-			v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: microtime(dusk), DrainStartedAt: ptr.To(microtime(dusk.Add(time.Second)))},
+			v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk), DrainStartedAt: ptr.To(times.Micro(dusk.Add(time.Second)))},
 		},
 		"starts a shutdown": {
 			func(status *v1alpha1.ScheduledMachineStatus) { status.Shutdown = nil },
@@ -65,9 +66,9 @@ func TestBeginShutdown(t *testing.T) {
 		},
 		"corrects a start time in the future": {
 			func(status *v1alpha1.ScheduledMachineStatus) {
-				status.Shutdown.StartedAt = microtime(dusk.Add(time.Hour))
-				status.Shutdown.DrainStartedAt = ptr.To(microtime(dusk.Add(2 * time.Hour)))
-				status.Shutdown.DrainedAt = ptr.To(microtime(dusk.Add(3 * time.Hour)))
+				status.Shutdown.StartedAt = times.Micro(dusk.Add(time.Hour))
+				status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk.Add(2 * time.Hour)))
+				status.Shutdown.DrainedAt = ptr.To(times.Micro(dusk.Add(3 * time.Hour)))
 			},
 			v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: later, DrainStartedAt: &later, DrainedAt: &later},
 		},
@@ -114,7 +115,7 @@ func TestDrain_EndsAtTimeoutWhileChildIsUnreachable(t *testing.T) {
 	lost := func(at time.Time) func(*scope) {
 		return func(s *scope) {
 			s.sm.Spec.NodeDrainTimeout = "0s"
-			s.sm.Status.Shutdown.DrainStartedAt = ptr.To(microtime(dusk))
+			s.sm.Status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk))
 			meta.SetStatusCondition(&s.sm.Status.Conditions, metav1.Condition{
 				Type: v1alpha1.ConditionChildClusterReachable, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(at),
 			})
@@ -127,7 +128,7 @@ func TestDrain_EndsAtTimeoutWhileChildIsUnreachable(t *testing.T) {
 		wake   time.Duration
 	}{
 		"the drain begins":  {time.Hour, func(*scope) {}, false, 10 * time.Minute},
-		"after the timeout": {time.Hour, func(s *scope) { s.sm.Status.Shutdown.DrainStartedAt = ptr.To(microtime(dusk)) }, true, 0},
+		"after the timeout": {time.Hour, func(s *scope) { s.sm.Status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk)) }, true, 0},
 		"without a timeout, unreachable for a short time":          {time.Hour, lost(dusk.Add(55 * time.Minute)), false, 5 * time.Minute},
 		"without a timeout, unreachable for longer than the limit": {time.Hour, lost(dusk.Add(50 * time.Minute)), true, 0},
 		"without a Node": {0, func(s *scope) { delete(s.machine.Object, "status") }, true, 0},

@@ -10,6 +10,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // A typing error in the time zone, which the API server cannot check, while the machine is held out
@@ -59,7 +60,7 @@ func TestCancelShutdown_ReturnsNodeOfCancelledKillSwitch(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, drain.TakeOutOfService(t.Context(), connection, childcluster.NodeOf(d.node()), false))
 	sm := d.stored()
-	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: d.machine().GetUID(), StartedAt: microtime(d.now), CordonedNodeUID: d.node().UID}
+	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: d.machine().GetUID(), StartedAt: times.Micro(d.now), CordonedNodeUID: d.node().UID}
 	require.NoError(t, d.management.Status().Update(t.Context(), sm))
 	children := childcluster.Fake{Cache: d.reconciler.Children}
 	children.Disconnect(childcluster.Key(d.stored()))

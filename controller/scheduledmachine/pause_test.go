@@ -10,6 +10,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 func (d *fixture) pause(paused bool) {
@@ -88,7 +89,7 @@ func TestPause_RestartsTimeouts(t *testing.T) {
 	d.pause(false)
 	require.Equal(t, 5*time.Minute, d.reconcile().RequeueAfter)
 	require.NotNil(t, d.machine())
-	require.Equal(t, microtime(d.now).UTC(), d.stored().Status.Shutdown.StartedAt.UTC())
+	require.Equal(t, times.Micro(d.now).UTC(), d.stored().Status.Shutdown.StartedAt.UTC())
 	d.now = d.now.Add(5 * time.Minute)
 	d.reconcileUntilStable()
 	require.Nil(t, d.machine())

@@ -22,6 +22,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/fleet"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/internal/times"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
@@ -146,7 +147,7 @@ func TestReconcile_WritesNothingDuringRemoval(t *testing.T) {
 // reclaimed adds a completed reclaim to the status.
 func reclaimed(at time.Time, returns *time.Time) func(*v1alpha1.ScheduledMachine) {
 	return func(sm *v1alpha1.ScheduledMachine) {
-		gone := microtime(at)
+		gone := times.Micro(at)
 		sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "r-1", Reason: "process-match: idea", Removal: v1alpha1.Removal{ObservedAt: gone, MachineGoneAt: &gone}}
 		if returns != nil {
 			sm.Status.Reclaim.ReturnsAt = ptr.To(metav1.NewTime(*returns))

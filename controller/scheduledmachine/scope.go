@@ -4,7 +4,6 @@ import (
 	"errors"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -97,8 +96,3 @@ func (s *scope) next(times ...time.Time) (first time.Time) {
 }
 
 func clock(t time.Time) string { return t.UTC().Format("15:04:05Z") }
-
-// microtime truncates a time to the precision of the API server.
-func microtime(t time.Time) metav1.MicroTime {
-	return metav1.NewMicroTime(t.Truncate(time.Microsecond))
-}

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"5spot.finos.org/node-reclaim/internal/times"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
@@ -121,17 +122,10 @@ func (o *outages) end(at time.Time) {
 func (o *outages) during(from, to time.Time) time.Duration {
 	total := time.Duration(0)
 	if !o.since.IsZero() {
-		total = to.Sub(latest(from, o.since))
+		total = to.Sub(times.Later(from, o.since))
 	}
 	for i := len(o.past) - 1; i >= 0 && o.past[i][1].After(from); i-- {
-		total += o.past[i][1].Sub(latest(from, o.past[i][0]))
+		total += o.past[i][1].Sub(times.Later(from, o.past[i][0]))
 	}
 	return total
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

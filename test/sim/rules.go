@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/internal/times"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
@@ -105,7 +106,7 @@ func (h *Host) check() {
 	pods, now := len(h.containers) > 0 && h.power == on, time.Now()
 	start := now
 	if h.node != nil && !h.agent.armed {
-		start = latest(start, h.node.CreationTimestamp.Add(installing))
+		start = times.Later(start, h.node.CreationTimestamp.Add(installing))
 	}
 	h.beside.set(pods && h.needed(), func(check func()) { h.awaitPromise(start, check) }, func() {
 		h.violated(RuleOwnerFirst, "%d pods run on the host", len(h.containers))
@@ -113,7 +114,7 @@ func (h *Host) check() {
 	closed := h.w.closedFor(now)
 	booted := h.booted
 	afterBoot := func(check func()) {
-		h.w.loop.At(latest(now, booted.Add(bootLimit)), func() { h.awaitBy(booted, bootLimit, check) })
+		h.w.loop.At(times.Later(now, booted.Add(bootLimit)), func() { h.awaitBy(booted, bootLimit, check) })
 	}
 	h.outside.set(pods && closed > 0 && closed > now.Sub(booted), afterBoot, func() {
 		h.violated(RuleCleanBoot, "%d pods run on the host, which was booted at %s", len(h.containers), clock(h.booted))
