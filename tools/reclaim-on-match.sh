@@ -366,8 +366,12 @@ readonly GROUP='(/[^/]+\.slice|/[^/.:]+)'
 readonly CONTAINER='/[^/.:]*[0-9a-f]{32}/'
 readonly OWNERS_PATH='^/(user\.slice|machine\.slice|machine|docker|lxc|libpod_parent)/'
 readonly POD_PATH="^(/kata_overhead|/k8s\.io|$GROUP*(/kubepods|/([^/]*-)?kubepods\.slice|(/[^/]+\.service)?/([^/:]*-)?kubepods[^/:]*:[^/:]*:[^/:]*))(/|$)"
-readonly SERVICES='(k0sworker|k0scontroller|kubelet|containerd|crio|5spot-guard|5spot-protect)'
-readonly MACHINERY_PATH="^$GROUP+/$SERVICES\.service(/|$)|^$GROUP*/$SERVICES$"
+readonly SERVICES='(k0sworker|k0scontroller|kubelet|containerd|crio|5spot-guard|5spot-protect|5spot-network)'
+# The arguments of the system's update services name packages and keyrings.
+readonly APT='apt-(daily|daily-upgrade|listchanges|news)|unattended-upgrades|esm-cache|ua-timer|update-notifier-(download|motd)'
+readonly DNF='dnf5?-(makecache|automatic(-download|-install|-notifyonly)?)|dnf5daemon-server|rhsmcertd|rpm-ostreed(-automatic)?'
+readonly UPDATES="($APT|$DNF|packagekit|flatpak-system-helper|fwupd(-refresh)?|snapd)\.service|snap-[^/]+\.mount|snap\.[^/.]+\.hook\.[^/]+\.scope"
+readonly MACHINERY_PATH="^$GROUP+/$SERVICES\.service(/|$)|^$GROUP*/$SERVICES$|^/system\.slice/($UPDATES)(/|$)"
 
 # read_comm sets comm, without the newline that the kernel appends.
 read_comm() {

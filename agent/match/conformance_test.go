@@ -49,7 +49,8 @@ func format(v Verdict) string {
 		return "argv:" + v.Rule.Entry
 	}
 	return map[Ignored]string{
-		IgnoredZombie: "zombie", IgnoredKernelThread: "kernel-thread", IgnoredKernelHelper: "kernel-helper", IgnoredPod: "pod", IgnoredMachinery: "machinery",
+		IgnoredZombie: "zombie", IgnoredKernelThread: "kernel-thread", IgnoredKernelHelper: "kernel-helper", IgnoredPod: "pod",
+		IgnoredMachinery: "machinery", IgnoredUpdates: "machinery",
 	}[v.Ignored]
 }
 

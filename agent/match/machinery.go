@@ -23,7 +23,7 @@ func (v Vantage) machinery(comm string, cgroups []procfs.Cgroup) bool {
 
 func machineryService(unit string) bool {
 	switch unit {
-	case "k0sworker", "k0scontroller", "kubelet", "containerd", "crio", "5spot-guard", "5spot-protect":
+	case "k0sworker", "k0scontroller", "kubelet", "containerd", "crio", "5spot-guard", "5spot-protect", "5spot-network":
 		return true
 	}
 	return false

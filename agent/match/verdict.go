@@ -11,6 +11,7 @@ const (
 	IgnoredKernelHelper Ignored = "a user-mode helper of the kernel, whose arguments may quote a pod"
 	IgnoredPod          Ignored = "a process of one of the cluster's pods"
 	IgnoredMachinery    Ignored = "a component of the node, such as the kubelet"
+	IgnoredUpdates      Ignored = "an update service of the system"
 )
 
 // Verdict is the decision about one process.
@@ -45,6 +46,8 @@ func ignored(p Process) Ignored {
 		return IgnoredPod
 	case p.Vantage.machinery(p.Comm, p.Cgroups):
 		return IgnoredMachinery
+	case p.Vantage.updates(p.Cgroups):
+		return IgnoredUpdates
 	}
 	return ""
 }

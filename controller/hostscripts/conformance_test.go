@@ -3,6 +3,7 @@ package hostscripts
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/pelletier/go-toml/v2"
@@ -18,9 +19,11 @@ func TestJoinScript_MatchesConformanceTable(t *testing.T) {
 	t.Parallel()
 	rows, err := table.Read("../../testdata/conformance/table.tsv")
 	require.NoError(t, err)
+	nodeService := regexp.MustCompile(`k0s|kubelet|containerd|5spot`)
 	onEachShell(t, func(t *testing.T, path string) {
 		for _, row := range rows {
-			if row["rule"] == "pod" || row["kind"] == "exiting" || row["rule"] == "machinery" && !reclaim.IsMachinery(row["comm"]) {
+			startedByNode := row["rule"] == "machinery" && nodeService.MatchString(row["cgroup"]) && !reclaim.IsMachinery(row["comm"])
+			if row["rule"] == "pod" || row["kind"] == "exiting" || startedByNode {
 				continue
 			}
 			if testing.Short() && row["case"] == "-" {
@@ -68,6 +71,7 @@ func (h host) addProcess(t *testing.T, row table.Row) {
 	h.write(t, "proc/4711/status", "Name:\tx\n"+status)
 	h.write(t, "proc/4711/comm", value("comm")+"\n")
 	h.write(t, "proc/4711/cmdline", value("argv"))
+	h.write(t, "proc/4711/cgroup", value("cgroup")+"\n")
 	h.write(t, "proc/2/stat", "2 (kthreadd) S 0 0 0 0 -1 2129984 0\n")
 	if row["kind"] == "child-of-pid-2" {
 		h.write(t, "proc/2/stat", "2 (init-systemd(Ub) S 1 0 0 0 -1 4194304 0\n")

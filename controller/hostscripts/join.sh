@@ -38,14 +38,24 @@ read_status() {
 }
 
 # is_owners reports whether a process can belong to the owner. It excludes zombies, processes that
-# the kernel started, and container runtimes. Pods of this cluster do not run before the machine has
-# joined.
+# the kernel started, container runtimes and the system's updates. Pods of this cluster do not run
+# before the machine has joined.
 is_owners() {
   case $comm in k0s | kubelet | containerd | containerd-shim | crio | conmon | runc | crun | "runc:["* | 5spot-reclaim-a) return 1 ;; esac
+  if is_update "$1"; then return 1; fi
   read_status "$1"
   case $parent:$state:$threads in :* | 0:* | *:Z:1) return 1 ;; esac
   while [ "${parent:-1}" -gt 2 ]; do read_status "$root/proc/$parent"; done
   [ "$parent" != 2 ] || ! is_kernel_thread "$root/proc/2"
+}
+
+# is_update reports whether a process belongs to an update service of the host, whose arguments name
+# packages and keyrings. A unit of the same name in a user's systemd is the owner's.
+is_update() {
+  apt='apt-(daily|daily-upgrade|listchanges|news)|unattended-upgrades|esm-cache|ua-timer|update-notifier-(download|motd)'
+  dnf='dnf5?-(makecache|automatic(-download|-install|-notifyonly)?)|dnf5daemon-server|rhsmcertd|rpm-ostreed(-automatic)?'
+  services="($apt|$dnf|packagekit|flatpak-system-helper|fwupd(-refresh)?|snapd)\.service"
+  grep -Eqs "^[0-9]+:[^:]*:/system\.slice/($services|snap-[^/]+\.mount|snap\.[^/.]+\.hook\.[^/]+\.scope)(/|$)" "$1/cgroup"
 }
 
 # is_kernel_thread reads the flag PF_KTHREAD. In WSL 2 and LXC, PID 2 is an ordinary process.
