@@ -64,7 +64,7 @@ func (h Host) connect(ctx context.Context) (*dbus.Conn, error) {
 }
 
 func (h Host) read(ctx context.Context, bus *dbus.Conn) Presence {
-	sessions, err := readSessions(ctx, bus)
+	sessions, err := h.readSessions(ctx, bus)
 	if err != nil {
 		return unknown(err)
 	}
@@ -73,7 +73,7 @@ func (h Host) read(ctx context.Context, bus *dbus.Conn) Presence {
 	return p
 }
 
-func readSessions(ctx context.Context, bus *dbus.Conn) ([]Session, error) {
+func (h Host) readSessions(ctx context.Context, bus *dbus.Conn) ([]Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var listed []struct {
@@ -95,18 +95,19 @@ func readSessions(ctx context.Context, bus *dbus.Conn) ([]Session, error) {
 		if err != nil {
 			return nil, fmt.Errorf("reading session %s: %w", s.ID, err)
 		}
-		sessions = append(sessions, newSession(properties))
+		sessions = append(sessions, h.newSession(properties))
 	}
 	return sessions, nil
 }
 
 // newSession ignores the IdleHint of a terminal, because logind sends no signal when that ends.
-func newSession(properties map[string]any) Session {
+func (h Host) newSession(properties map[string]any) Session {
 	text := func(name string) string { value, _ := properties[name].(string); return value }
 	is := func(name string) bool { value, _ := properties[name].(bool); return value }
 	return Session{
 		User: text("Name"), Class: text("Class"), Host: text("RemoteHost"), Remote: is("Remote") || text("RemoteHost") != "",
 		Closing: text("State") == "closing", Locked: is("LockedHint"), Idle: is("IdleHint") && text("Type") != "tty",
+		Nested: switchesUser(text("Service"), text("TTY")) && !h.startedByService(fmt.Sprint(properties["Leader"])),
 	}
 }
 

@@ -23,6 +23,9 @@ type Session struct {
 	Closing bool
 	Locked  bool
 	Idle    bool
+	// Nested is true for a shell that was opened as another user, as with sudo. The session in which
+	// it was opened counts in its place.
+	Nested bool
 }
 
 // Login is the SSH login of k0smotron at the join. It logs in again for the clean-up.
@@ -60,7 +63,7 @@ func PresenceOf(sessions []Session, provider Login) Presence {
 		case s.Closing || !strings.HasPrefix(s.Class, "user"):
 		case s.Remote:
 			remote = append(remote, s)
-		default:
+		case !s.Nested:
 			local = append(local, s)
 		}
 	}

@@ -6,7 +6,8 @@ sessions() {
   listed=$(system loginctl list-sessions --no-legend) || return 1
   for id in $(printf '%s\n' "$listed" | awk '{ print $1 }'); do
     echo
-    system loginctl show-session "$id" -p Name -p Class -p State -p Remote -p RemoteHost -p LockedHint -p Leader || return 1
+    system loginctl show-session "$id" -p Name -p Class -p State -p Remote -p RemoteHost -p LockedHint -p Leader \
+      -p Service -p TTY || return 1
   done
 } </dev/null 2>/dev/null
 
@@ -18,13 +19,27 @@ desk_obstacle() {
     return
   fi
   ancestors
-  printf '%s\n' "$all" | awk -v ancestors="$started_by" -v data="$here/data" '
+  printf '%s\n' "$all" | awk -v ancestors="$started_by" -v data="$here/data" -v proc="$root/proc/" '
+    # A shell that was opened as another user belongs to the session in which it was opened. Below a
+    # system service, such as a remote access tool that bypasses logind, there is no such session.
+    function nested(i,  machinectl) {
+      machinectl = s[i, "Service"] == "login" && s[i, "TTY"] ~ /^pts\//
+      if (!machinectl && s[i, "Service"] !~ /^(sudo|sudo-i|su|su-l|runuser|runuser-l|doas|polkit-1|systemd-run0)$/) return 0
+      split(find(proc s[i, "Leader"] "/status", "PPid:\t"), parent, "\t")
+      return find(proc parent[2] "/cgroup", ":/system.slice/") == ""
+    }
+    function find(file, text,  line, found) {
+      while ((getline line <file) > 0) if (index(line, text)) found = line
+      close(file)
+      return found
+    }
     $0 == "" { n++ }
     { equals = index($0, "="); s[n, substr($0, 1, equals - 1)] = substr($0, equals + 1) }
     END {
       for (i = 1; i <= n; i++) {
         if (s[i, "Class"] !~ /^user/ || s[i, "State"] == "closing") continue
         if (s[i, "Remote"] != "yes" && s[i, "RemoteHost"] == "") {
+          if (nested(i)) continue
           seated[s[i, "Name"]]
           if (s[i, "LockedHint"] == "yes") locked++; else unlocked++
         } else if (index(ancestors, " " s[i, "Leader"] " ")) {

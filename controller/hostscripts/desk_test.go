@@ -3,8 +3,6 @@ package hostscripts
 import (
 	"fmt"
 	"os"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -20,12 +18,13 @@ func withIDE(t *testing.T, path, sessions string) host {
 	h.program(t, "logger", `echo "$*" >>journal`)
 	h.program(t, "loginctl", `if [ "$1" = list-sessions ]; then ls sessions; else cat "sessions/$2"; fi`)
 	yes := map[bool]string{true: "yes", false: "no"}
-	for i, text := range strings.Split(strings.TrimSuffix("deploy user from=10.0.0.1,"+sessions, ","), ",") {
-		words := strings.Fields(text)
-		_, from, remote := strings.Cut(text, "from=")
-		state := map[bool]string{true: "closing", false: "active"}[slices.Contains(words, "closing")]
-		h.write(t, fmt.Sprint("sessions/", i), fmt.Sprintf("Name=%s\nRemote=%s\nRemoteHost=%s\nLeader=%d\nClass=%s\nState=%s\nLockedHint=%s\n",
-			words[0], yes[remote], from, os.Getpid()+i<<24, words[1], state, yes[slices.Contains(words, "locked")]))
+	for i, s := range table.Sessions("deploy user from=10.0.0.1," + sessions) {
+		leader := os.Getpid() + i<<24
+		h.write(t, fmt.Sprint("sessions/", i), fmt.Sprintf("Name=%s\nRemote=%s\nRemoteHost=%s\nLeader=%d\nClass=%s\nState=%s\nLockedHint=%s\nService=%s\nTTY=%s\n",
+			s.User, yes[s.From != ""], s.From, leader, s.Class, s.State, yes[s.Locked], s.Via, s.TTY))
+		for name, content := range s.ProcFiles(leader) {
+			h.write(t, name, content)
+		}
 	}
 	return h
 }
