@@ -82,6 +82,8 @@ type Reclaimer struct {
 	mode    watch.Mode
 	view    node.View
 	pending *pending
+	// watched is the Node of the last view, without the agent's own writes since.
+	watched node.Node
 	// match is the process for which this agent made its last request.
 	match watch.Match
 
@@ -235,14 +237,18 @@ func (r *Reclaimer) onMatch(m watch.Match) {
 }
 
 // onView handles a change of the Node, unless a write of the agent has already returned a newer
-// one.
+// one. A restore of etcd keeps the Node's UID and lowers its resourceVersion. So an older Node counts
+// after an outage, and if it is also older than the last view, in case the outage was not noticed.
 func (r *Reclaimer) onView(v node.View) {
 	r.reportDeletion(v.Deleted)
 	if v.Standing != r.view.Standing {
 		r.reportStanding(v)
 		r.requests.reset()
 	}
-	if v.Node.Older(r.view.Node) {
+	reconnected := v.Standing == node.Present && r.view.Standing != node.Present
+	mayBeRestored := reconnected || v.Node.Older(r.watched)
+	r.watched = v.Node
+	if v.Node.Older(r.view.Node) && !mayBeRestored {
 		v.Node = r.view.Node
 	}
 	r.view = v

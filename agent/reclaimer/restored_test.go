@@ -1,0 +1,34 @@
+package reclaimer
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/agent/node"
+	"5spot.finos.org/node-reclaim/api/reclaim"
+)
+
+// After a restore of the child cluster's etcd, the Node has its UID and a lower resourceVersion.
+func TestState_IsRenewedAfterARestore(t *testing.T) {
+	for name, standing := range map[string]node.Standing{"after an outage": node.Away, "without a noticed outage": node.Present} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				a := armed(t)
+				synctest.Wait()
+				last := a.edit(func(*node.Node) { a.fakeNode.version = 5000 })
+				a.views <- node.View{Standing: node.Present, Node: last}
+				a.views <- node.View{Standing: standing, Node: last}
+				a.views <- node.View{Standing: node.Present, Node: a.edit(func(*node.Node) { a.fakeNode.version = 10 })}
+				for range reclaim.RenewInterval / time.Second {
+					<-time.After(time.Second)
+					a.turn()
+				}
+				synctest.Wait()
+				require.Contains(t, a.annotation(reclaim.AnnotationAgentState), time.Now().UTC().Format(time.RFC3339))
+			})
+		})
+	}
+}
