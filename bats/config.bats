@@ -86,6 +86,7 @@ check_refused() {
 }
 
 @test "the sample configuration is valid, and has no single word as a substring" {
+  patient
   run "$TOOL" --dry-run --once --config "$ROOT/deploy/node-agent/reclaim.toml"
   [[ $status -eq 0 || $status -eq 1 ]]
   read_config "$ROOT/deploy/node-agent/reclaim.toml"
