@@ -58,7 +58,7 @@ func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 		{assets, "--ssh-user=lender", "user: mmuster", `"User" is taken for the SSH login.*give --column ssh-user=\n`},
 		{assets, "--ssh-user=lender --column=ssh-user=,port=", `(?s)port: 22\n.*user: lender`, `^.*\n.*not used: \["User" "Port" "Asset"\]\n$`},
 		{assets, "--column=name=asset", "name: a-2", `name="Asset"`},
-		{assets, "--column=port=SSH", "^$", "no header found"},
+		{assets, "--column=port=SSH", "^$", `stdin: no column has the title "SSH" of --column port; choose one of \["Computer" "User"`},
 		{assets, "--column=login=User", "^$", "one of the fields name, address, "},
 		{"FQDN\nws-2.test", "--column=name=FQDN,address=FQDN", "name: ws-2.test", `address="FQDN" name="FQDN"`},
 		{"Room,name,ip\n#REF!,ws-3,ws-3.test\n1,ws-2,ws-2.test", "", "name: ws-2", `stdin:2: comment or row without a host skipped: "#REF! ws-3`},

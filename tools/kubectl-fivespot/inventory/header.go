@@ -1,6 +1,8 @@
 package inventory
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -31,6 +33,8 @@ type header struct {
 	columns map[string]int
 	// unique has the fields whose chosen title fits one column better than all others.
 	unique map[string]bool
+	// missing has the fields that are required or chosen, and have no column.
+	missing []string
 }
 
 // title returns a cell in lower case, without punctuation and remarks in brackets.
@@ -74,9 +78,10 @@ func bestColumns(cells []string, want string) (best []int) {
 	return best
 }
 
-// parseHeader returns nil if the row lacks the column for name or address, or a chosen one.
+// parseHeader reads a row as a header. It is one if no field is missing.
 func parseHeader(cells []string, chosen map[string]string) *header {
-	h, free, known := &header{cells, map[string]int{}, map[string]bool{}}, make([]string, len(cells)), titles()
+	h := &header{cells: cells, columns: map[string]int{}, unique: map[string]bool{}}
+	free, known := make([]string, len(cells)), titles()
 	for i, cell := range cells {
 		free[i] = title(cell)
 	}
@@ -92,10 +97,29 @@ func parseHeader(cells []string, chosen map[string]string) *header {
 		if i >= 0 {
 			h.columns[field], free[i] = i, ""
 		} else if want != "" || field == Name || field == Address {
-			return nil
+			h.missing = append(h.missing, field)
 		}
 	}
 	return h
+}
+
+// isCloserThan reports whether a row is more likely than another to be meant as the header.
+func (h *header) isCloserThan(other *header) bool {
+	return cmp.Or(len(h.columns)-len(other.columns), len(h.cells)-len(other.cells)) > 0
+}
+
+// whyNot explains why the row that comes closest to a header is none.
+func (h *header) whyNot(chosen map[string]string) error {
+	for _, field := range h.missing {
+		switch {
+		case chosen[field] == "":
+		case len(h.columns) == 0:
+			return fmt.Errorf("no header found with the title %.40q of --column %s; correct it, or add a row with titles", chosen[field], field)
+		default:
+			return fmt.Errorf("no column has the title %.40q of --column %s; choose one of %.40q", chosen[field], field, h.cells)
+		}
+	}
+	return errors.New("no header found; add a row with the titles name and address above the hosts, or give its titles with --column")
 }
 
 // noteColumns records which columns are used. It is an error if another one repeats a used title,

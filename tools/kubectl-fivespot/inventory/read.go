@@ -42,17 +42,21 @@ func Read(from io.Reader, path string, defaults, columns map[string]string) (Inv
 	if err != nil {
 		return Inventory{}, fmt.Errorf("%s: %w", path, err)
 	}
+	closest := parseHeader(nil, columns)
 	for _, separator := range ",;\t| " {
 		f := &file{path: path, defaults: defaults, rows: csv.NewReader(strings.NewReader(text))}
 		f.rows.Comma, f.rows.FieldsPerRecord, f.rows.LazyQuotes, f.rows.TrimLeadingSpace = separator, -1, true, separator != '\t'
 		for range maxTitleRows {
-			if f.header = parseHeader(f.next(), columns); f.header != nil {
+			if f.header = parseHeader(f.next(), columns); f.header.missing == nil {
 				err := f.readRows()
 				return f.Inventory, err
 			}
+			if f.header.isCloserThan(closest) {
+				closest = f.header
+			}
 		}
 	}
-	return Inventory{}, fmt.Errorf("%s: no header found; add a row with the titles name and address above the hosts, or give its titles with --column", path)
+	return Inventory{}, fmt.Errorf("%s: %w", path, closest.whyNot(columns))
 }
 
 // decode converts UTF-16 with a byte order mark and Windows-1252 to UTF-8, and all line ends to \n.
