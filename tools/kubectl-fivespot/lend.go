@@ -83,6 +83,7 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 	if err != nil {
 		return nil, err
 	}
+	returnAfter := model.Field("returnAfter")
 	if cmd.Flags().Changed("lend-while-locked") { // false also replaces the model's value
 		err = model.LendWhileLocked(o.whileLocked, o.like != "")
 	}
@@ -90,7 +91,7 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 		return nil, err
 	}
 	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), wakeNotes(found.Hosts),
-		o.returnNotes(model), o.programNotes(), o.versionNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
+		o.returnNotes(model, returnAfter), o.programNotes(), o.versionNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
 	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)
 }

@@ -43,6 +43,10 @@ Nothing is created unless all are valid. Existing machines keep their spec.
 Without --like, a machine is lent to the Cluster of the namespace from 19:00 to
 7:00 and at weekends, and leaves when idea or steam starts.
 
+With --lend-while-locked, a host joins while its screen is locked, although
+listed programs run. An unlock is then a reclaim, so the flag also sets
+returnAfter: 1h, unless --like has a returnAfter or another afterReclaim.
+
 An inventory is a CSV file with the columns name and address, and optionally
 port, ssh-user, ssh-key, ssh-secret, timezone, labels, mac-address and
 wake-address.`,
@@ -76,7 +80,7 @@ wake-address.`,
 	flags.StringVar(&o.sources.Bundle, "image-bundle", "", "Path of an archive of images on the host")
 	flags.StringVar(&o.sources.Mirror, "registry-mirror", "", "URL of a mirror for all registries")
 	flags.StringArrayVar(&o.programs, "programs", nil, "Entries of killIfCommands, for example idea,steam")
-	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend a locked desk whose programs are open")
+	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend a locked desk; sets returnAfter: 1h")
 	flags.StringVar(&o.duration, "for", "", "Open the schedule now, for example for 1h")
 	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client, or server to validate")
 	flags.Lookup("dry-run").NoOptDefVal = "client"

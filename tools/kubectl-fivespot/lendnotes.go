@@ -67,9 +67,13 @@ func wakeNotes(hosts []inventory.Host) []string {
 		"for some minutes; give its subnet, for example 192.0.2.0/24."}
 }
 
-// returnNotes points out that --lend-while-locked has kept the spec.returnAfter of --like.
-func (o *lendOptions) returnNotes(model lend.Model) []string {
+// returnNotes points out that --lend-while-locked has changed spec.returnAfter from its earlier value,
+// or has kept that of --like.
+func (o *lendOptions) returnNotes(model lend.Model, earlier string) []string {
 	kept := model.Field("returnAfter")
+	if kept != earlier {
+		return []string{"Note: --lend-while-locked sets returnAfter: " + kept + " for new machines, so each reclaim holds them out for that time instead of 12h."}
+	}
 	if !o.whileLocked || kept == "" || kept == lend.ReturnAfterLocked {
 		return nil
 	}

@@ -21,7 +21,7 @@ func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 	model := like(t, "\n  clusterName:", "\n  wakeOnLAN: {macAddress: 02-00-00-00-00-01, address: 192.0.2.255}\n  clusterName:")
 	locked := like(t, "\n  clusterName:", "\n  lendWhileLocked: true\n  clusterName:")
 	for _, tt := range []struct{ inventory, flags, manifest, notes string }{
-		{"", one + mac + "--wake-address=192.0.2.255:7 --lend-while-locked", `(?s)lendWhileLocked: true.*port: 7`, "^$"},
+		{"", one + mac + "--wake-address=192.0.2.255:7 --lend-while-locked", `(?s)lendWhileLocked: true.*port: 7`, "^Note: .*returnAfter: 1h.*\n$"},
 		{"name,ip,mac,WoL address\nws-2,ws-2.test,3c52820a1b2c,192.0.2.255", "", "macAddress", `wake-address="WoL address"`},
 		{"name,ip,mac\nws-2,ws-2.test,unknown", "", "", `give --wake-address\n.*not used: \["mac"\]`},
 		{"name,ip,mac\nws-2,ws-2.test,n/a", "--wake-address=192.0.2.255", "", "stdin:2: ws-2 has no mac-address, and is not woken"},
@@ -78,5 +78,8 @@ func TestLend_WhileLockedReturnsAfterAnHourUnlessGiven(t *testing.T) {
 		got, _, _ := strings.Cut(after, "\n")
 		require.Equal(t, want, got, flags)
 		require.Equal(t, strings.HasPrefix(flags, flag) && want == "12h", strings.Contains(notes, "out for 12h"), notes)
+		require.Equal(t, want == "1h", strings.Contains(notes, "--lend-while-locked sets returnAfter: 1h"), notes)
 	}
+	help, _ := dryRun(t, "", "--help")
+	require.Regexp(t, "--lend-while-locked +.*returnAfter: 1h", help)
 }
