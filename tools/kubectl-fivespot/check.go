@@ -33,7 +33,8 @@ changed. The exit code is 1 if there is an error, and otherwise 0.`,
 			return err
 		}
 		report := checker.Run(cmd.Context())
-		err = p.print(report, func(to io.Writer) error { return p.writeReport(to, report) })
+		shown := report.WithFlags(clusterFlags(cmd)) // the bundle is shared, so it does not get the user's paths
+		err = p.print(shown, func(to io.Writer) error { return p.writeReport(to, shown) })
 		if err == nil && *bundle != "" {
 			err = writeBundle(cmd, checker, report, *bundle)
 		}
@@ -43,6 +44,16 @@ changed. The exit code is 1 if there is an error, and otherwise 0.`,
 		return err
 	}
 	return p.inAllNamespaces(command)
+}
+
+// clusterFlags returns the flags with which the user has chosen the cluster, without credentials.
+func clusterFlags(cmd *cobra.Command) (flags []check.Flag) {
+	for _, name := range []string{"kubeconfig", "context", "cluster", "user", "server"} {
+		if value := cmd.Flag(name).Value.String(); value != "" {
+			flags = append(flags, check.Flag{Name: name, Value: value})
+		}
+	}
+	return flags
 }
 
 func (p *plugin) checker(probe bool) (*check.Checker, error) {
@@ -73,8 +84,8 @@ func (p *plugin) writeReport(to io.Writer, report check.Report) error {
 		}
 		s.wrap(to, fmt.Sprintf("%-8s %-12s", f.Level, f.Check), f.Message)
 		if f.Next != "" {
-			// Not wrapped, so that a command can be copied.
-			fmt.Fprintf(to, "%9snext: %s\n", "", oneLine(f.Next))
+			// Not wrapped, and with the spaces of a quoted path, so that a command can be copied.
+			fmt.Fprintf(to, "%9snext: %s\n", "", strings.ReplaceAll(f.Next, "\n", " "))
 		}
 	}
 	return nil

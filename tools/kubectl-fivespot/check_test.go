@@ -17,6 +17,7 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 	}{
 		{"Cluster API and k0smotron", managersFail},
 		{"system pods", systemPodsFail},
+		{"port 8080", routerNeedsPort8080},
 		{"DNS", dnsFails},
 		{"firewall", podsEscapeTheFirewall},
 		{"an earlier join", hostLacksItsSpec},
@@ -69,6 +70,19 @@ func systemPodsFail(t *testing.T, i *installation) {
 	for _, node := range []string{"ws-1", "ws-2"} {
 		kubectl(t, i.Child, fmt.Sprintf(nodeIs, node, "True"))
 		put(t, i.ChildAdmin, router(node, running))
+	}
+}
+
+func routerNeedsPort8080(t *testing.T, i *installation) {
+	daemonSet := func(args string) string {
+		return "apiVersion: apps/v1, kind: DaemonSet, metadata: {namespace: kube-system, name: kube-router}, spec: {selector: {matchLabels: {app: r}}, " +
+			"template: {metadata: {labels: {app: r}}, spec: {containers: [{name: kube-router, image: none, args: [" + args + "]}]}}}"
+	}
+	put(t, i.ChildAdmin, daemonSet("--run-router=true, --metrics-port=8080"))
+	i.finds(t, `warning ports: kube-router of cluster team-a-child needs port 8080 .* => set spec.network.kuberouter.metricsPort to 0 .*`)
+	for _, args := range []string{"--metrics-port=18080", "--metrics-port=8080, --metrics-port, '0'", "--metrics-port=0"} {
+		put(t, i.ChildAdmin, daemonSet(args))
+		i.finds(t)
 	}
 }
 

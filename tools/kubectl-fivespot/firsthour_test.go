@@ -125,7 +125,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 
 	out, err = fivespot("check", "--bundle", ran+".tgz")
 	require.Error(t, err)
-	requireFits(t, out, 40)
+	requireFits(t, strings.ReplaceAll(out, " --kubeconfig="+admin, ""), 40)
 	compressed, err := os.ReadFile(ran + ".tgz")
 	require.NoError(t, err)
 	archive, err := gzip.NewReader(bytes.NewReader(compressed))
@@ -133,6 +133,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	bundle, err := io.ReadAll(archive)
 	require.NoError(t, err)
 	require.Contains(t, string(bundle), "failed:REDACTED")
+	require.NotContains(t, string(bundle), admin)
 	require.NotRegexp(t, "hunter2|PRIVATE KEY|LS0tLS1CRUdJT|missing.txt", string(bundle)) // also PEM in Base64
 }
 

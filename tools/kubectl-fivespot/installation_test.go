@@ -160,6 +160,17 @@ func (i *installation) useKubeconfig(t *testing.T, kubeconfig []byte) {
 	require.NoError(t, i.Admin.Update(t.Context(), secret))
 }
 
+// withoutKubeconfig requires that each command for the management cluster has the flag --kubeconfig
+// of the check, and that none for a child cluster has it. It returns the text without the flag.
+func (s *server) withoutKubeconfig(t require.TestingT, text string) string {
+	flag := " --kubeconfig=" + s.owner
+	for line := range strings.Lines(text) {
+		isForManagement := strings.Contains(line, "kubectl ") && !strings.Contains(line, "on it: ")
+		require.Equal(t, isForManagement || strings.Contains(line, "clusterctl "), strings.Contains(line, flag), line)
+	}
+	return strings.ReplaceAll(text, flag, "")
+}
+
 // finds requires that the findings other than ok match the patterns one by one, as "level check:
 // message [objects] => next", and that the command fails if one is an error.
 func (i *installation) finds(t *testing.T, patterns ...string) {
@@ -171,7 +182,7 @@ func (i *installation) finds(t *testing.T, patterns ...string) {
 		var lines []string
 		for _, f := range report.Findings {
 			if f.Level != check.OK {
-				lines = append(lines, fmt.Sprintf("%s %s: %s %v => %s", f.Level, f.Check, f.Message, f.Objects, f.Next))
+				lines = append(lines, fmt.Sprintf("%s %s: %s %v => %s", f.Level, f.Check, f.Message, f.Objects, i.withoutKubeconfig(c, f.Next)))
 			}
 		}
 		require.Len(c, lines, len(patterns), strings.Join(lines, "\n"))

@@ -76,6 +76,7 @@ func (i *installation) shows(t *testing.T, command string) string {
 	t.Helper()
 	out, err := i.run(t, strings.Fields(command+" -n=team-a")...)
 	require.NotEmpty(t, out, "%s: %v", command, err)
+	out = strings.ReplaceAll(out, " --kubeconfig="+i.owner, "")
 	return regexp.MustCompile(`.*could not be checked for Pod Security.*\n`).ReplaceAllString(i.stderr.String(), "") + out
 }
 

@@ -21,7 +21,7 @@ import (
 
 const (
 	installManagement = "kubectl apply --server-side -f install-management.yaml"
-	installChild      = "on it: kubectl apply --server-side -f install-child.yaml"
+	installChild      = forChild + "kubectl apply --server-side -f install-child.yaml"
 	// parallelChecks is the number of machines or clusters that are checked at a time.
 	parallelChecks = 64
 )

@@ -57,7 +57,7 @@ func (c *Checker) addChildren(ctx context.Context, report *Report) {
 	for i := range found {
 		found[i].Check = cmp.Or(found[i].Check, "children")
 	}
-	report.addEach(found, "children", "namespaces", "dns", "system-pods", "firewall")
+	report.addEach(found, "children", "namespaces", "ports", "dns", "system-pods", "firewall")
 }
 
 // children checks the clusters that machines are lent to or, before the first machine, all.
@@ -111,7 +111,7 @@ func (c *Checker) child(ctx context.Context, of child) []Finding {
 	}
 	return append(found, c.onChild(ctx, of, fleetTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
 		child := cluster{api: api, child: name, lent: lent}
-		return append(under("namespaces", child.deletion(ctx)), c.running(ctx, child, machines)...), nil
+		return slices.Concat(under("namespaces", child.deletion(ctx)), under("ports", child.ports(ctx)), c.running(ctx, child, machines)), nil
 	})...)
 }
 
@@ -166,7 +166,7 @@ func inspectChild(ctx context.Context, api kubernetes.Interface, lent []string) 
 	case apierrors.IsNotFound(err):
 		return slices.Concat(found, warning("the agent is not installed", installChild), podSecurity(ctx, api)), nil
 	case apierrors.IsForbidden(err):
-		return warning("not checked: the kubeconfig may not read DaemonSets", "on it: kubectl -n 5spot-system get daemonsets"), nil
+		return warning("not checked: the kubeconfig may not read DaemonSets", forChild+"kubectl -n 5spot-system get daemonsets"), nil
 	case err != nil:
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	enforcePodSecurity = "on it: kubectl apply --server-side -f install-pod-security.yaml"
+	enforcePodSecurity = forChild + "kubectl apply --server-side -f install-pod-security.yaml"
 	// podSecurityTimeout is short, because the answer only decides on a warning.
 	podSecurityTimeout = 5 * time.Second
 )

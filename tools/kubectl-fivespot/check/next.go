@@ -1,0 +1,51 @@
+package check
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// forChild begins a command for a child cluster.
+const forChild = "on it: "
+
+// Flag is a flag of kubectl with which the user has chosen the management cluster.
+type Flag struct{ Name, Value string }
+
+// WithFlags returns a copy of the report in which every command for the management cluster has the
+// flags. A user who copies one would otherwise change the cluster of the current context.
+func (r Report) WithFlags(flags []Flag) Report {
+	// kubectl refuses flags before the name of a plugin, and clusterctl before that of a command.
+	commands := regexp.MustCompile(`(` + forChild + `)?\b(kubectl fivespot [a-z]+|kubectl |clusterctl (describe )?[a-z]+)`)
+	r.Findings = slices.Clone(r.Findings)
+	for i, f := range r.Findings {
+		r.Findings[i].Next = commands.ReplaceAllStringFunc(f.Next, func(command string) string { return withFlags(command, flags) })
+	}
+	return r
+}
+
+func withFlags(command string, flags []Flag) string {
+	if strings.HasPrefix(command, forChild) {
+		return command
+	}
+	program := strings.TrimSpace(command)
+	words := []string{program}
+	for _, flag := range flags {
+		name := flag.Name
+		if strings.HasPrefix(program, "clusterctl") {
+			name = map[string]string{"kubeconfig": "kubeconfig", "context": "kubeconfig-context"}[name]
+		}
+		if name != "" {
+			words = append(words, "--"+name+"="+quoted(flag.Value))
+		}
+	}
+	return strings.Join(words, " ") + command[len(program):]
+}
+
+// quoted returns a text as one word of a POSIX shell.
+func quoted(text string) string {
+	if plain, _ := regexp.MatchString(`^[\w@%+=:,./-]+$`, text); plain {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

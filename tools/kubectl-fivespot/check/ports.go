@@ -1,0 +1,40 @@
+package check
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// ports warns if kube-router serves its metrics on the default port of k0s, which developers use, too.
+// It reads the DaemonSet, so that it warns before the first host joins.
+func (c cluster) ports(ctx context.Context) []Finding {
+	// A kubeconfig with the least rights for the controller may at most list DaemonSets.
+	list, err := c.api.AppsV1().DaemonSets(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=kube-router"})
+	if apierrors.IsForbidden(err) {
+		return nil // reported with the agent's DaemonSet
+	} else if err != nil {
+		return c.unchecked("DaemonSets", err)
+	}
+	for _, router := range list.Items {
+		for _, container := range router.Spec.Template.Spec.Containers {
+			if metricsPort(slices.Concat(container.Command, container.Args)) == "8080" {
+				return warning("kube-router of "+c.title()+" needs port 8080 of each host, so no pod starts where the owner has a server on it",
+					"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig; docs/start/limits.md#what-a-host-needs")
+			}
+		}
+	}
+	return nil
+}
+
+// metricsPort returns the value of the last --metrics-port, or "". k0s puts rawArgs after its own flags.
+func metricsPort(args []string) (port string) {
+	for _, match := range regexp.MustCompile(`--metrics-port[= ](\d+)`).FindAllStringSubmatch(strings.Join(args, " "), -1) {
+		port = match[1]
+	}
+	return port
+}
