@@ -2,8 +2,11 @@ package main
 
 import (
 	"cmp"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"os"
 	"path"
 	"path/filepath"
@@ -27,7 +30,20 @@ func acceptedLogin(tag name.Tag) (authn.Keychain, error) {
 			return file, nil
 		}
 	}
-	return nil, fmt.Errorf("cannot push to %s; correct REGISTRY, or log in with docker or podman: %w", tag.Context(), first)
+	return nil, fmt.Errorf("cannot push to %s; %s: %w", tag.Context(), remedy(first), first)
+}
+
+// remedy returns what to do about a refused push. A login only helps if the registry has answered.
+func remedy(err error) string {
+	var untrusted *tls.CertificateVerificationError
+	var unanswered *url.Error
+	switch {
+	case errors.As(err, &untrusted):
+		return "its TLS certificate is not trusted, so correct REGISTRY, or name its CA in SSL_CERT_FILE"
+	case errors.As(err, &unanswered):
+		return "it does not answer over HTTPS, so set REGISTRY to a registry with TLS (http:// is ignored, because nodes pull over HTTPS)"
+	}
+	return "correct REGISTRY, or log in with docker or podman"
 }
 
 // authFile is the path of a file in the format of containers-auth.json(5).

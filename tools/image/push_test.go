@@ -3,6 +3,8 @@ package main
 import (
 	"io"
 	"log"
+	"net"
+	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
@@ -38,6 +40,24 @@ func TestMayPush_NamesTheVariable(t *testing.T) {
 	for _, image := range []string{"127.0.0.1:1/Platform/agent:v1", "127.0.0.1:1/agent:v1"} {
 		if err := mayPush(image); err == nil || !strings.Contains(err.Error(), "REGISTRY") {
 			t.Errorf("%s: %v", image, err)
+		}
+	}
+}
+
+// The library also tries plain HTTP for 127.0.0.1 and private addresses, but not for 127.0.0.2.
+func TestMayPush_NamesTLSInsteadOfALogin(t *testing.T) {
+	for want, start := range map[string]func(*httptest.Server){
+		"a registry with TLS": (*httptest.Server).Start, "certificate is not trusted": (*httptest.Server).StartTLS,
+	} {
+		listener, err := net.Listen("tcp", "127.0.0.2:0")
+		check(t, err)
+		quiet := log.New(io.Discard, "", 0)
+		server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: registry.New(registry.Logger(quiet)), ErrorLog: quiet}}
+		start(server)
+		err = mayPush(listener.Addr().String() + "/platform/agent:v1")
+		server.Close()
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "log in") {
+			t.Errorf("want %q: %v", want, err)
 		}
 	}
 }
