@@ -37,6 +37,10 @@ const statefulSet = `
 // killedLongAgo skips the backoff of the Job controller, which counts from the end of the container.
 const killedLongAgo = `{"status":{"containerStatuses":[{"name":"render","state":{"terminated":{"exitCode":137,"finishedAt":"2026-01-01T00:00:00Z"}}}]}}`
 
+// rebooted is the status that kubelet 1.34 with containerd 2.3 writes after a reboot of the host.
+const rebooted = `{"status":{"phase":"Failed","containerStatuses":[{"name":"render",
+  "state":{"terminated":{"exitCode":255,"reason":"Unknown","finishedAt":"2026-01-01T00:00:00Z"}}}]}}`
+
 // kube-controller-manager is real. The test stands in for the scheduler, the CSI driver and the
 // kubelet's volume manager.
 func TestWorkloads_ContinueElsewhere(t *testing.T) {
@@ -46,7 +50,7 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = manager.Stop() })
 
-	t.Run("the documented Job completes after ten reclaims", func(t *testing.T) {
+	t.Run("the documented Job completes after ten reclaims and a reboot", func(t *testing.T) {
 		t.Parallel()
 		page, err := os.ReadFile("../../docs/guides/workloads.md")
 		require.NoError(t, err)
@@ -61,6 +65,7 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 			require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "render-", sm.Name), mergePatch(killedLongAgo)))
 			require.NoError(t, annotate(t, l, sm.Name, sm.Name, request...))
 		}
+		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "render-", "server"), mergePatch(rebooted)))
 
 		replacement := bindNextPod(t, l, "render-", "server")
 		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, replacement, mergePatch(`{"status":{"phase":"Succeeded"}}`)))
