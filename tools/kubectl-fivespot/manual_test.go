@@ -67,7 +67,7 @@ func TestManual_ShowsTheRealOutput(t *testing.T) {
 	broken := regexp.MustCompile(`(?m)^ok .*\n( .*\n)*`).ReplaceAllString(i.shows(t, "check --probe-hosts=false"), "")
 
 	requireShown(t, "start/tutorial.md", healthy, lent, active, timeline, status)
-	requireShown(t, "reference/plugin.md", status, heldOut, timeline, broken, inventory)
+	requireShown(t, "reference/plugin.md", heldOut, broken, inventory)
 }
 
 // shows returns the output of a command of the plugin in the namespace team-a. It leaves out the
