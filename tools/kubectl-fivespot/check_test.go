@@ -80,6 +80,15 @@ func routerNeedsPort8080(t *testing.T, i *installation) {
 	}
 	put(t, i.ChildAdmin, daemonSet("--run-router=true, --metrics-port=8080"))
 	i.finds(t, `warning ports: kube-router of cluster team-a-child needs port 8080 .* => set spec.network.kuberouter.metricsPort to 0 .*`)
+
+	const files = `-n team-a patch sm %s --type=merge -p {"spec":{"bootstrapSpec":{"spec":{"files":%s}}}}`
+	const ownNetwork = `[{"path":"/etc/systemd/system/k0sworker.service.d/own.conf","content":"NetworkNamespacePath=/run/own"}]`
+	kubectl(t, i.Management, fmt.Sprintf(files, "ws-1", ownNetwork))
+	i.finds(t, `warning ports: .*`)
+	kubectl(t, i.Management, fmt.Sprintf(files, "ws-2", ownNetwork))
+	i.finds(t)
+	kubectl(t, i.Management, fmt.Sprintf(files, "ws-1 ws-2", "null"))
+
 	for _, args := range []string{"--metrics-port=18080", "--metrics-port=8080, --metrics-port, '0'", "--metrics-port=0"} {
 		put(t, i.ChildAdmin, daemonSet(args))
 		i.finds(t)

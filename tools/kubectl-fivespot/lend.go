@@ -21,6 +21,9 @@ import (
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
+// defaultPodSecurityTimeout is short, because the answer only decides on a warning.
+const defaultPodSecurityTimeout = 5 * time.Second
+
 func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error {
 	until, err := o.until(p.now())
 	if err := cmp.Or(o.check(names), p.mistakenFlag(cmd), err); err != nil {
@@ -60,7 +63,7 @@ func (p *plugin) warnOfPodSecurity(cmd *cobra.Command, m *lend.Machine) {
 	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(m.Object, sm) != nil {
 		return // create and writeLent report these errors
 	}
-	if warning := (&check.Checker{Client: c}).PodSecurity(cmd.Context(), sm); warning != "" {
+	if warning := (&check.Checker{Client: c}).PodSecurity(cmd.Context(), sm, cmp.Or(p.podSecurityTimeout, defaultPodSecurityTimeout)); warning != "" {
 		cmd.PrintErrln("Warning: " + printable(warning))
 	}
 }

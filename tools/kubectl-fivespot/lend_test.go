@@ -16,8 +16,10 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 func file(t *testing.T, content string) string {
@@ -45,6 +47,25 @@ func withModel(t *testing.T) client.Client {
 	require.NoError(t, err)
 	require.NotContains(t, out, "Secret")
 	return api
+}
+
+// The sample's script has text that could be taken for a setting of one host.
+func TestLend_CopiesTheOwnAddressUnchanged(t *testing.T) {
+	text, err := os.ReadFile("../../deploy/samples/scheduledmachine-own-address.yaml")
+	require.NoError(t, err)
+	// The fake client does not convert between versions.
+	path := file(t, strings.Replace(string(text), "5spot.finos.org/v1beta1", v1alpha1.GroupVersion.String(), 1))
+	var sample v1alpha1.ScheduledMachine
+	require.NoError(t, yaml.Unmarshal(text, &sample))
+	api := newAPI()
+	for _, step := range [][2]string{{"ws-1", path}, {"ws-2", "ws-1"}} {
+		name, model := step[0], step[1]
+		_, err := run(t, api, "lend", name, "--address="+name+".test", "--ssh-key", keyFile(t), "--like="+model)
+		require.NoError(t, err)
+		lent := stored(t, api, name)
+		require.JSONEq(t, string(sample.Spec.BootstrapSpec.Spec.Raw), string(lent.Spec.BootstrapSpec.Spec.Raw))
+		require.True(t, k0smotron.HasOwnNetwork(lent))
+	}
 }
 
 func TestLend_CopiesModelWithoutItsState(t *testing.T) {

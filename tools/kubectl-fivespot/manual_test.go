@@ -70,14 +70,12 @@ func TestManual_ShowsTheRealOutput(t *testing.T) {
 	requireShown(t, "reference/plugin.md", heldOut, broken, inventory)
 }
 
-// shows returns the output of a command of the plugin in the namespace team-a. It leaves out the
-// warning that lend prints if a slow child cluster has not answered within seconds.
+// shows returns the output of a command of the plugin in the namespace team-a.
 func (i *installation) shows(t *testing.T, command string) string {
 	t.Helper()
 	out, err := i.run(t, strings.Fields(command+" -n=team-a")...)
 	require.NotEmpty(t, out, "%s: %v", command, err)
-	out = strings.ReplaceAll(out, " --kubeconfig="+i.owner, "")
-	return regexp.MustCompile(`.*could not be checked for Pod Security.*\n`).ReplaceAllString(i.stderr.String(), "") + out
+	return i.stderr.String() + strings.ReplaceAll(out, " --kubeconfig="+i.owner, "")
 }
 
 // annotate writes annotations as the agent of ws-1.

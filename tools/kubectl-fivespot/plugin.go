@@ -39,6 +39,8 @@ type plugin struct {
 	screen  screen
 	now     func() time.Time
 	connect func(clientcmd.ClientConfig) (client.Client, error)
+	// podSecurityTimeout is zero for the default.
+	podSecurityTimeout time.Duration
 
 	config        clientcmd.ClientConfig
 	output        string

@@ -111,7 +111,7 @@ func (c *Checker) child(ctx context.Context, of child) []Finding {
 	}
 	return append(found, c.onChild(ctx, of, fleetTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
 		child := cluster{api: api, child: name, lent: lent}
-		return slices.Concat(under("namespaces", child.deletion(ctx)), under("ports", child.ports(ctx)), c.running(ctx, child, machines)), nil
+		return slices.Concat(under("namespaces", child.deletion(ctx)), under("ports", child.ports(ctx, machines)), c.running(ctx, child, machines)), nil
 	})...)
 }
 

@@ -9,11 +9,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
-const (
-	enforcePodSecurity = forChild + "kubectl apply --server-side -f install-pod-security.yaml"
-	// podSecurityTimeout is short, because the answer only decides on a warning.
-	podSecurityTimeout = 5 * time.Second
-)
+const enforcePodSecurity = forChild + "kubectl apply --server-side -f install-pod-security.yaml"
 
 // podSecurity returns nothing if a child cluster refuses pods in namespaces without Pod Security.
 func podSecurity(ctx context.Context, api kubernetes.Interface) []Finding {
@@ -28,11 +24,11 @@ func podSecurity(ctx context.Context, api kubernetes.Interface) []Finding {
 
 // PodSecurity returns a warning about the child cluster of a machine, or "" if that enforces Pod
 // Security. It needs only c.Client.
-func (c *Checker) PodSecurity(ctx context.Context, sm *v1alpha1.ScheduledMachine) string {
-	ctx, cancel := context.WithTimeout(ctx, podSecurityTimeout)
+func (c *Checker) PodSecurity(ctx context.Context, sm *v1alpha1.ScheduledMachine, timeout time.Duration) string {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	of := childOf(sm)
-	found := c.onChild(ctx, of, podSecurityTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
+	found := c.onChild(ctx, of, timeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
 		return podSecurity(ctx, api), nil
 	})
 	switch {
