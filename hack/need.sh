@@ -3,6 +3,7 @@
 # missing packages, which have the program's name unless given. Otherwise it prints what is missing.
 set -euo pipefail
 
+PATH=$PATH:/usr/sbin:/sbin # as for root
 missing=()
 for need in "$@"; do
   command -v "${need%%:*}" >/dev/null || missing+=("${need##*:}")
