@@ -27,7 +27,7 @@ named() {
 # eventually COMMAND… repeats a command until it succeeds, with pauses that grow to 0.1 s. It has a
 # long timeout, because the machine may be busy.
 eventually() {
-  local end=$((SECONDS + 120)) pause_ms=2
+  local end=$((SECONDS + 600)) pause_ms=2
   until "$@" 2>/dev/null; do
     ((SECONDS < end)) || {
       echo "never came true: $*" >&2

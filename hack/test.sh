@@ -62,7 +62,7 @@ quick() {
 # Beside other hosts, the emulated workstation gets too little processor time. It leaves a processor
 # free, which the tests without a host use at a lower priority.
 slow() {
-  local with_hosts='/(e2e|agent|systemdnode)$' hosts others
+  local with_hosts='/(e2e|agent|systemd|systemdnode)$' hosts others
   mapfile -t hosts < <(packages_with "$slow" | grep -E "$with_hosts")
   mapfile -t others < <(packages_with "$slow" | grep -vE "$with_hosts")
   echo "Compiling and running the slow tests. Each prints a line when it ends."

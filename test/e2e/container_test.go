@@ -22,15 +22,23 @@ type container struct{ *systemdnode.Node }
 // can import. The node has not joined a cluster.
 func bootContainer(t testing.TB, ssh *systemdnode.SSH, binaries string, images ...string) *container {
 	t.Helper()
-	h := &container{}
-	h.Node = systemdnode.Boot(t, systemdnode.Options{
+	return bootContainerWith(t, containerOptions(t, ssh, binaries, images...))
+}
+
+func containerOptions(t testing.TB, ssh *systemdnode.SSH, binaries string, images ...string) systemdnode.Options {
+	return systemdnode.Options{
 		Name:     "workstation",
 		CgroupV1: cgroupV1(),
 		SSH:      ssh,
 		Furnish:  func(root string) { furnish(t, root, images...); furnishRealK0s(t, root, false) },
 		// runc needs both system calls, which systemd-nspawn forbids by default.
 		Args: []string{"--capability=all", "--system-call-filter=@keyring bpf", "--bind-ro=" + binaries + ":/opt/kubernetes"},
-	})
+	}
+}
+
+func bootContainerWith(t testing.TB, options systemdnode.Options) *container {
+	t.Helper()
+	h := &container{systemdnode.Boot(t, options)}
 	h.Run("/usr/local/sbin/node-fixups")
 	h.Run("systemctl", "daemon-reexec") // systemd uses only the cgroup controllers that it could write at its start
 	return h

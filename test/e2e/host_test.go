@@ -18,6 +18,13 @@ func (s *environment) onHost(command ...string) string {
 	return out
 }
 
+// journal returns entries of the journal, also those that journald had not written yet.
+func (s *environment) journal(selection ...string) string {
+	s.Helper()
+	s.onHost("journalctl", "--sync")
+	return s.onHost(append([]string{"journalctl"}, selection...)...)
+}
+
 // unit returns a property of a unit, or the error message if systemd does not answer.
 func (s *environment) unit(name, property string) string {
 	out, _ := s.host.Output("systemctl", "show", "--value", "-p", property, name)

@@ -52,7 +52,7 @@ func (s *environment) isIsolated() {
 func (s *environment) keepsTheOwnersNetworks() {
 	require.True(s, s.answers("/run/netns/vm1", inAVM, "60"))
 	s.await("port 8080 is free", func() bool { return s.onHost("ss", "-Hltn", "sport = :8080") == "" })
-	require.Contains(s, s.onHost("journalctl", "-t", "5spot-protect"), "Closing port 8080")
+	require.Contains(s, s.journal("-t", "5spot-protect"), "Closing port 8080")
 	s.await("an oops does not reboot the host", func() bool { return s.onHost("sysctl", "-n", "kernel.panic_on_oops") == "0" })
 	require.Equal(s, "2", s.onHost("sysctl", "-n", "net.ipv6.conf.lan.accept_ra"))
 }
@@ -64,6 +64,7 @@ func (s *environment) restartsTheProtection() {
 	s.await("the service is back", func() bool {
 		return s.unit("5spot-protect", "NRestarts") != "0" && s.unit("5spot-protect", "ActiveState") == "active"
 	})
+	require.Equal(s, "1", s.unit("5spot-protect", "NRestarts"))
 	require.Equal(s, k0s, s.unit("k0sworker", "MainPID"))
 }
 

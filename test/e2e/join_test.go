@@ -41,7 +41,7 @@ func TestJoinCommand_OverSSH(t *testing.T) {
 				join := func() error { return provision(t, host, version) }
 				require.NoError(t, join())
 				n.Run("rm", "/run/joined")
-				n.Run("systemd-run", "--unit=owner", "/root/idea", "600")
+				n.Run("systemd-run", "--unit=owner", "--service-type=exec", "/root/idea", "infinity")
 				requireRefusal(t, k0smotron.ProgramRuns, join())
 				n.Run("systemctl", "stop", "owner")
 				n.Run("mkdir", "-p", "/etc/5spot")
@@ -53,6 +53,7 @@ func TestJoinCommand_OverSSH(t *testing.T) {
 		}
 	}
 	requireRefusal(t, k0smotron.HostNotWritable, provision(t, guest, "v1beta2"))
+	n.Run("journalctl", "--sync")
 	require.Contains(t, n.Run("journalctl", "-t", "5spot-join"), "idea runs")
 }
 

@@ -105,8 +105,7 @@ func (s *environment) leaves() {
 // answersItsOwner checks that the journal explains why the machine left, also after the agent was
 // uninstalled.
 func (s *environment) answersItsOwner() {
-	journal, err := s.host.Output("journalctl", "-u", agentUnit, "-p", "warning", "-o", "cat")
-	require.NoError(s, err)
+	journal := s.journal("-u", agentUnit, "-p", "warning", "-o", "cat")
 	require.Regexp(s, `msg="this machine leaves its cluster" reason="process-match: java" .*match.pid=\d+ .*status.reclaim.returnsAt .*`+reclaim.KeepPath, journal)
 }
 

@@ -53,7 +53,7 @@ func newEnvironmentForOutages(t testing.TB) (s *environment, stopController func
 // returns the time until the pod was dead.
 func (s *environment) leavesByItself(outage func()) time.Duration {
 	signals := func() int {
-		return strings.Count(s.onHost("journalctl", "-t", "5spot-guard"), "has not acted on a request: process-match")
+		return strings.Count(s.journal("-t", "5spot-guard"), "has not acted on a request: process-match")
 	}
 	s.await("the agent is armed", s.armed)
 	s.applyBoundPods("stubborn", 1)

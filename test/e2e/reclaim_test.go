@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -37,7 +36,7 @@ func TestHostScripts_OverSSH(t *testing.T) {
 			s.cleanUpWith()
 			s.onHost("mount", "-t", "tmpfs", "disk", "/opt/cni") // for the last step: an overlay cannot write to another
 			s.lendAgain()
-			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "still installed for an earlier Machine")
+			require.Contains(s, s.journal("-t", "5spot-join"), "still installed for an earlier Machine")
 		}},
 		{"pods end with k0s and start again with it", func(s *environment) {
 			s.applyBoundPods("stubborn", 1)
@@ -76,18 +75,18 @@ func (s *environment) endsAJobWithoutK0smotron() {
 	pods := func(field string) string {
 		return s.kubectl("get", "pods", "--selector=job-name=render", "-o", "jsonpath={.items[*]."+field+"}")
 	}
-	s.await("the Job runs", func() bool { return pods("status.phase") == "Running" })
+	s.await("the Job runs", func() bool { return pods("status.phase") == "Running" && s.runs("stubborn") })
 	first := pods("metadata.name")
 	signals := func() []string {
-		return strings.Split(s.onHost("journalctl", "-t", "5spot-guard"), "Ending the pods, because ")
+		return strings.Split(s.journal("-t", "5spot-guard"), "Ending the pods, because ")
 	}
 	before := len(signals())
-	times := s.reclaimedWithoutK0smotron()
-	require.Greater(s, len(signals()), before)
-	// On a slow machine, the agent's signal after five seconds may come first, or as well.
-	if times.nodeGone < 2*time.Second {
-		require.Regexp(s, "^the Node was deleted after a request", signals()[before])
-	}
+	s.await("the guard knows its Node", func() bool { _, err := s.host.Output("test", "-s", "/var/lib/5spot-host/node"); return err == nil })
+	// Without this pipe, the agent's signal after five seconds cannot overtake that of the deletion.
+	s.onHost("rm", "/var/lib/5spot-host/reclaim")
+	s.reclaimedWithoutK0smotron()
+	require.Len(s, signals(), before+1)
+	require.Regexp(s, "^the Node was deleted after a request", signals()[before])
 	failed := func() string { return s.kubectl("get", "job", "render", "-o", "jsonpath={.status.failed}") }
 	s.await("the Job has another pod, or has failed", func() bool {
 		return strings.TrimSpace(strings.ReplaceAll(pods("metadata.name"), first, "")) != "" || failed() != ""

@@ -57,10 +57,11 @@ func (s *environment) reclaimedByKubelet() reclaimTimes {
 
 func (s *environment) startBusyPods() {
 	s.await("the agent is armed", s.armed)
+	others := s.count("stubborn")
 	s.applyBoundPods("stubborn", busyPods)
 	s.kubectl("wait", "pods", "--selector=app=stubborn", "--for=condition=Ready", "--timeout="+waitTimeout.String())
 	// A container is ready before runc has executed its program.
-	s.await("the programs of the pods run", func() bool { return s.count("stubborn") >= busyPods })
+	s.await("the programs of the pods run", func() bool { return s.count("stubborn") == others+busyPods })
 	s.requireIdle()
 	<-time.After(settleTime)
 }

@@ -82,7 +82,7 @@ func TestDeletedCluster_RemovesMachine(t *testing.T) {
 	sm.Spec.ClusterName = "deleted"
 	require.NoError(t, stubk0smotron.CreateCluster(ctx, l.Admin, client.ObjectKeyFromObject(sm), l.Child.Kubeconfig))
 	active(t, l, sm)
-	kubectl(t, l.Management, "delete cluster deleted -n team-a --timeout=2m")
+	kubectl(t, l.Management, "delete cluster deleted -n team-a"+waitFlag)
 	require.Eventually(t, func() bool {
 		return read(t, l, sm).Status.Message == "Cluster deleted does not exist; the Machine is created when it does"
 	}, waitTimeout, poll)
@@ -121,7 +121,8 @@ func TestChildCluster_FollowsSecretAndIsCleanedAfterLastMachine(t *testing.T) {
 	awaitCondition(t, l, sm, v1alpha1.ConditionChildClusterReachable, metav1.ConditionTrue, "Connected")
 	awaitCondition(t, l, sm, v1alpha1.ConditionAgentReady, metav1.ConditionFalse, v1alpha1.ReasonInstalling)
 
-	const configMap = " -n 5spot-system configmap/reclaim-agent-last --timeout=2m"
+	const configMap = " -n 5spot-system configmap/reclaim-agent-last" + waitFlag
+	kubectl(t, l.Child, "wait --for=create"+configMap) // the condition may precede it
 	kubectl(t, l.Child, "delete"+configMap)
 	kubectl(t, l.Child, "wait --for=create"+configMap)
 	require.NoError(t, l.Admin.Delete(ctx, sm))

@@ -30,7 +30,8 @@ import (
 
 // waitTimeout is long, because two cores may run two control planes and a build.
 const (
-	waitTimeout = 2 * time.Minute
+	waitTimeout = 5 * time.Minute
+	waitFlag    = " --timeout=5m" // for kubectl
 	poll        = 250 * time.Millisecond
 )
 

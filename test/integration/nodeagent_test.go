@@ -3,6 +3,7 @@ package integration
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -50,10 +51,12 @@ func TestClusterResourceSet_InstallsNodeAgentWithRequiredPermissions(t *testing.
 		{false, "create", "", "pods", reclaim.Namespace, ""},
 		{false, "create", "", "serviceaccounts/token", reclaim.Namespace, installer},
 	} {
-		review := &authorizationv1.SelfSubjectAccessReview{}
-		review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{Verb: tt.verb, Group: tt.group, Resource: tt.resource, Namespace: tt.namespace, Name: tt.name}
-		require.NoError(t, as(t, l.Child, "system:serviceaccount:5spot-system:"+installer).Create(ctx, review))
-		require.Equal(t, tt.allowed, review.Status.Allowed, tt)
+		eventually(t, func(c *assert.CollectT) { // the authorizer's cache may lack the new roles
+			review := &authorizationv1.SelfSubjectAccessReview{}
+			review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{Verb: tt.verb, Group: tt.group, Resource: tt.resource, Namespace: tt.namespace, Name: tt.name}
+			require.NoError(c, as(t, l.Child, "system:serviceaccount:5spot-system:"+installer).Create(ctx, review))
+			require.Equal(c, tt.allowed, review.Status.Allowed, tt)
+		})
 	}
 }
 

@@ -105,5 +105,5 @@ func TestDeletion_WithForbiddenKind(t *testing.T) {
 	sm.Spec.InfrastructureSpec.Kind = "RemoteCluster"
 	create(t, l, sm)
 	awaitPhase(t, l, sm, v1alpha1.PhaseError)
-	kubectl(t, l.Management, "delete sm forbidden -n team-a --timeout=2m")
+	kubectl(t, l.Management, "delete sm forbidden -n team-a"+waitFlag)
 }

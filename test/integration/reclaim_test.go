@@ -18,7 +18,7 @@ func TestReclaim_RemovesMachine(t *testing.T) {
 	sm.Spec.AfterReclaim = v1alpha1.DisableSchedule
 	sm.Spec.NodeTaints = []v1alpha1.NodeTaint{{Key: "lent", Effect: corev1.TaintEffectNoSchedule}}
 	create(t, l, sm)
-	kubectl(t, l.Management, "wait sm/ws-1 -n team-a --for=condition=Ready --timeout=2m")
+	kubectl(t, l.Management, "wait sm/ws-1 -n team-a --for=condition=Ready"+waitFlag)
 	require.Equal(t, v1alpha1.PhaseActive, read(t, l, sm).Status.Phase)
 	require.Contains(t, kubectl(t, l.Management, "get cluster-api -n team-a -o name"), "scheduledmachine.5spot.finos.org/ws-1")
 	require.Subset(t, childNode(t, l, sm.Name).Spec.Taints, []corev1.Taint{
@@ -29,10 +29,12 @@ func TestReclaim_RemovesMachine(t *testing.T) {
 	require.ErrorContains(t, annotate(t, l, "ws-9", sm.Name, request...), "forbidden")
 	reclaimMachine(t, l, sm, request...)
 	require.Empty(t, podsOf(t, l, sm.Name))
-	removals, err := l.Child.PodRemovals("app-127.0.0.1-")
-	require.NoError(t, err)
-	require.GreaterOrEqual(t, removals.Deletes["5spot-controller"], podsPerHost)
-	require.Zero(t, removals.Evictions)
+	eventually(t, func(c *assert.CollectT) { // the API server logs a request after its answer
+		removals, err := l.Child.PodRemovals("app-127.0.0.1-")
+		require.NoError(c, err)
+		require.GreaterOrEqual(c, removals.Deletes["5spot-controller"], podsPerHost)
+		require.Zero(c, removals.Evictions)
+	})
 	eventually(t, func(c *assert.CollectT) {
 		require.Regexp(c, `(?s)Active.*EmergencyReclaim`, kubectl(t, l.Management, "events -n team-a --for scheduledmachine/ws-1"))
 	})

@@ -38,7 +38,7 @@ type sampleJob struct {
 
 func installSampleJob(t *testing.T) sampleJob {
 	kubectl(t, shared.Management, "apply --server-side -k deploy/schedules")
-	kubectl(t, shared.Management, "wait --for=condition=Established --timeout=2m crd/timebasedspotschedules.spotschedules.5spot.finos.org")
+	kubectl(t, shared.Management, "wait --for=condition=Established crd/timebasedspotschedules.spotschedules.5spot.finos.org"+waitFlag)
 	kubectl(t, shared.Child, "create namespace work")
 	kubectl(t, shared.Child, "apply -f deploy/samples/wake-for-work-child.yaml")
 	eventually(t, func(c *assert.CollectT) { // until the new kind is served

@@ -2,8 +2,11 @@ package controlplane
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 )
@@ -24,16 +27,17 @@ func (c *ControlPlane) Audit(each func(AuditEvent)) error {
 		return err
 	}
 	defer log.Close()
-	lines := bufio.NewScanner(log)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
+	for lines := bufio.NewReader(log); ; {
+		line, err := lines.ReadBytes('\n')
+		if errors.Is(err, io.EOF) { // the API server may be in the middle of the last line
+			return nil
+		}
 		var event AuditEvent
-		if err := json.Unmarshal(lines.Bytes(), &event); err != nil {
+		if err := cmp.Or(err, json.Unmarshal(line, &event)); err != nil {
 			return fmt.Errorf("reading %s: %w", c.AuditLog, err)
 		}
 		each(event)
 	}
-	return lines.Err()
 }
 
 // PodRemovals counts the requests that remove pods.

@@ -12,6 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Patience returns the file with which the systemd of a host waits as long for a service as a test
+// does. Otherwise it would end and restart a service that starts slowly on a busy machine.
+func Patience() map[string]string {
+	return map[string]string{"etc/systemd/system.conf.d/test.conf": "[Manager]\nDefaultTimeoutStartSec=15min\n"}
+}
+
 // WriteFiles writes files below root, with their directories. Those in etc are not executable.
 func WriteFiles(t testing.TB, root string, files map[string]string) {
 	t.Helper()

@@ -19,7 +19,7 @@ import (
 // Contents of the image. The name of the cached image depends on them.
 const (
 	suite    = "bookworm"
-	packages = "systemd,dbus,systemd-sysv,procps,kmod,iproute2,containerd,runc,openssh-server,sudo"
+	packages = "systemd,dbus,systemd-sysv,procps,kmod,iproute2,containerd,runc,openssh-server,sudo,busybox"
 	// masked units are not needed in a test. They delay the boot, or wait for a terminal.
 	masked = "apt-daily.timer apt-daily-upgrade.timer e2scrub_all.timer dpkg-db-backup.timer console-getty.service " +
 		"systemd-logind.service getty.target systemd-networkd.service systemd-resolved.service containerd.service ssh.service"

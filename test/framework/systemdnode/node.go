@@ -28,6 +28,12 @@ const (
 	powerOff = syscall.Signal(34 + 4)
 )
 
+// emptyDisk is a df that reports the free space as the size of a disk. A join refuses a disk that is
+// nearly full, and the node has that of this machine.
+const emptyDisk = `#!/bin/sh
+/usr/bin/df "$@" | awk 'NR == 2 { $2 = $4; $3 = 0; $5 = "0%" } 1'
+`
+
 // Options of a Node.
 type Options struct {
 	// Name is the name of the machine and its host name.
@@ -72,11 +78,13 @@ func Boot(t testing.TB, o Options) *Node {
 	for _, dir := range []string{"upper", "work", "root"} {
 		require.NoError(t, os.Mkdir(filepath.Join(n.layer, dir), 0o755))
 	}
+	WriteFiles(t, filepath.Join(n.layer, "upper"), Patience())
 	if o.Furnish != nil {
 		o.Furnish(filepath.Join(n.layer, "upper"))
 	}
 	if o.SSH != nil {
 		WriteFiles(t, filepath.Join(n.layer, "upper"), o.SSH.files())
+		WriteFiles(t, filepath.Join(n.layer, "upper"), map[string]string{"usr/local/bin/df": emptyDisk})
 	}
 	t.Cleanup(n.Stop)
 	n.Start()

@@ -48,6 +48,7 @@ func (v *VM) createDisk() {
 	v.image = v.run("", filepath.Join(controlplane.Root(), "test", "framework", "vm", "image.sh"))
 	v.run("", "cp", "--sparse=always", filepath.Join(v.image, "disk"), v.dir.Join("disk"))
 	systemdnode.WriteFiles(v.t, v.dir.Join("settings"), v.settings())
+	systemdnode.WriteFiles(v.t, v.dir.Join("settings"), systemdnode.Patience())
 	require.NoError(v.t, os.Chmod(v.dir.Join("settings/etc/ssh/test_host"), 0o600))
 	v.add(v.options.Files)
 	v.add(v.dir.Join("settings"))

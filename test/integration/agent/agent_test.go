@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	waitTimeout = 2 * time.Minute
+	waitTimeout = 5 * time.Minute
 	poll        = 250 * time.Millisecond
 )
 
@@ -225,5 +225,5 @@ func sleeper(t *testing.T, name string) {
 	t.Helper()
 	link := filepath.Join(t.TempDir(), name)
 	require.NoError(t, os.Symlink("/bin/sleep", link))
-	proctest.Start(t, link, link, "600")
+	proctest.Start(t, link, link, "3600")
 }

@@ -58,7 +58,7 @@ func followsChanges(s *environment) {
 	require.Equal(s.t, strings.TrimSpace(java), s.host.Run("cat", reclaim.ConfigPath))
 
 	s.host.Run("cp", "/bin/sleep", "/opt/owned")
-	s.host.Run("systemd-run", "--unit=owned", "/opt/owned", "600")
+	s.host.Run("systemd-run", "--unit=owned", "--service-type=exec", "/opt/owned", "infinity")
 	s.configure("match_commands = ['steam', 'owned']\n")
 	s.awaitAgent(`"alreadyRunning":["owned"]`)
 	p.stop()
@@ -89,6 +89,7 @@ func goesWithTheNode(s *environment) {
 	s.awaitAgent(`"state":"requested"`)
 	require.NoError(s.t, s.admin.Delete(s.t.Context(), s.node()))
 	s.awaitPristine()
+	s.host.Run("journalctl", "--sync")
 	require.Regexp(s.t, `this machine leaves its cluster.*manual: I need the memory.*status.reclaim.returnsAt.*`+reclaim.KeepPath,
 		s.host.Run("journalctl", "-u", unit, "-p", "warning", "-o", "cat"))
 }
