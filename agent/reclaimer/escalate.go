@@ -12,8 +12,6 @@ import (
 const (
 	// controllerTimeout is how long a request is left to the controller.
 	controllerTimeout = 5 * time.Second
-	// volumeTimeout is how long the controller keeps a Node whose kubelet unmounts volumes.
-	volumeTimeout = 15 * time.Second
 	// volumeCheckTimeout is short, because the owner waits and the API server may be silent.
 	volumeCheckTimeout = time.Second
 )
@@ -84,7 +82,7 @@ func signalLater(ctx context.Context, api Node, guard Guard, reason string, log 
 	check, cancel := context.WithTimeout(ctx, volumeCheckTimeout)
 	defer cancel()
 	if ctx.Err() == nil && api.Unmounts(check) {
-		node.Sleep(ctx, volumeTimeout)
+		node.Sleep(ctx, reclaim.VolumeTimeout)
 	}
 	if ctx.Err() != nil {
 		return

@@ -16,6 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/repair"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // renewalDelay is how long a renewal of the agent may take after an outage.
@@ -82,7 +83,7 @@ func (o observed) facts(connected time.Time) repair.Machine {
 	}
 	if o.unarmed != nil && o.unarmed.Ready {
 		m.UnprotectedSince = agentconfig.UnarmedSince(o.sm, o.unarmed)
-		m.NotBefore = later(m.NotBefore, o.backSince().Add(metrics.ArmingDelay))
+		m.NotBefore = times.Later(m.NotBefore, o.backSince().Add(metrics.ArmingDelay))
 	}
 	return m
 }
@@ -96,7 +97,7 @@ func (o observed) state() (repair.State, time.Time) {
 		return repair.Joining, time.Time{}
 	case phase != v1alpha1.PhasePending && phase != v1alpha1.PhaseActive:
 	case o.works():
-		return repair.Works, later(since(o.sm, v1alpha1.ConditionMachineReady), since(o.sm, v1alpha1.ConditionAgentReady))
+		return repair.Works, times.Later(since(o.sm, v1alpha1.ConditionMachineReady), since(o.sm, v1alpha1.ConditionAgentReady))
 	case awaiting != nil && awaiting.Reason != v1alpha1.ReasonAgentNotArmed:
 		return repair.NoReadyNode, awaiting.LastTransitionTime.Time
 	case awaiting != nil && o.unarmed != nil:
@@ -166,11 +167,4 @@ func since(sm *v1alpha1.ScheduledMachine, kind string) time.Time {
 		return c.LastTransitionTime.Time
 	}
 	return time.Time{}
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

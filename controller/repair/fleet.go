@@ -1,6 +1,10 @@
 package repair
 
-import "time"
+import (
+	"time"
+
+	"5spot.finos.org/node-reclaim/internal/times"
+)
 
 const (
 	// minShared is the number of machines from which a cause can count as shared.
@@ -46,9 +50,9 @@ func (f *fleet) count(m Machine) {
 		if !f.reached(m.Since.Add(proofDelay)) {
 			return
 		}
-		f.beganToWorkAt = later(f.beganToWorkAt, m.Since)
+		f.beganToWorkAt = times.Later(f.beganToWorkAt, m.Since)
 		if m.Attempts > 0 {
-			f.repairedAt, f.helpedAt = later(f.repairedAt, m.Since), later(f.helpedAt, m.FailedAt)
+			f.repairedAt, f.helpedAt = times.Later(f.repairedAt, m.Since), times.Later(f.helpedAt, m.FailedAt)
 		}
 	case f.isDown(m):
 		f.down++
@@ -89,21 +93,6 @@ func (f *fleet) reached(t time.Time) bool {
 	if !f.now.Before(t) {
 		return true
 	}
-	f.next = earlier(f.next, t)
+	f.next = times.Earlier(f.next, t)
 	return false
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
-// earlier returns the earlier of two times, or b if a is zero.
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || b.Before(a) {
-		return b
-	}
-	return a
 }

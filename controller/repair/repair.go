@@ -11,12 +11,13 @@ type State int
 
 // The states of a machine.
 const (
-	// Absent: the machine is not due, its host is off or refuses, or its Cluster is paused. It counts
-	// neither as working nor as down.
+	// Absent: the machine is not due, or its host is off, refuses, or is in use by another machine. It
+	// counts neither as working nor as down.
 	Absent State = iota
 	// Works: the Node is Ready, and has an armed agent if it needs one.
 	Works
-	// Joining: a Machine is being created or set up, or a broken one is being removed.
+	// Joining: a Machine is being created or set up, or a broken one is being removed. A machine
+	// whose Node does not work also has this state while its Cluster is paused.
 	Joining
 	// NoReadyNode: the host is up and willing, and has no Ready Node.
 	NoReadyNode

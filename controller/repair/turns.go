@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // A new Machine does not repair a network, but it does repair a new CA of the child cluster. So while
@@ -49,12 +51,12 @@ func (f *fleet) lastTurn(machines []Machine) (last Machine, lastLoss time.Time) 
 		if touchedAt(m).After(touchedAt(last)) {
 			last = m
 		}
-		lastLoss = later(lastLoss, m.FirstFailedAt)
+		lastLoss = times.Later(lastLoss, m.FirstFailedAt)
 	}
 	return last, lastLoss
 }
 
-func touchedAt(m Machine) time.Time { return later(m.TriedAt, m.FailedAt) }
+func touchedAt(m Machine) time.Time { return times.Later(m.TriedAt, m.FailedAt) }
 
 func (f *fleet) awaitsTurn(m Machine) bool {
 	switch m.State {
@@ -71,7 +73,7 @@ func (f *fleet) mayLosePods(waiting []Machine, lastLoss time.Time) bool {
 	var start time.Time
 	for _, m := range waiting {
 		if f.hasPodsToLose(m) {
-			start = earlier(start, m.Since)
+			start = times.Earlier(start, m.Since)
 		}
 	}
 	if lastLoss.After(start) {

@@ -45,7 +45,7 @@ type agent struct {
 }
 
 // The agent's timeouts before it signals the guard, as in agent/reclaimer.
-const controllerTimeout, volumeTimeout, volumeCheckTimeout = 5 * time.Second, 15 * time.Second, time.Second
+const controllerTimeout, volumeCheckTimeout = 5 * time.Second, time.Second
 
 // wake has the agent check its Node, its configuration and the processes.
 func (a *agent) wake() {
@@ -141,7 +141,7 @@ func (a *agent) furtherDelay() time.Duration {
 	case a.h.cutOff():
 		return volumeCheckTimeout
 	case requests(node) && node.Spec.Unschedulable && len(node.Status.VolumesInUse) > 0:
-		return volumeTimeout
+		return reclaim.VolumeTimeout
 	}
 	return 0
 }
