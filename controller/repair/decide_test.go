@@ -68,16 +68,16 @@ func rules() []rule {
 			[]Machine{in(NoAgent, 0), noNode}, true, 15, [2]string{"AgentRollout -", "AgentRollout replace"}},
 		{"Nothing is removed until the agent has had the time to report to a new leader.",
 			[]Machine{in(NoAgent, -60, unprotected, func(m *Machine) { m.NotBefore = at(5) })}, false, 5, [2]string{"-", "replace+pods"}},
-		{"The next join waits until 15, 20, 40, 80 … minutes after the last one, at most a day.",
+		{"The time between two joins is 15 minutes, then 20, and then doubles, up to a day.",
 			[]Machine{
 				in(BacksOff, 0, tried(-15), failed(1, -5)), in(BacksOff, 0, tried(-20), failed(2, -5)), in(BacksOff, 0, tried(-80), failed(4, -5)),
 				in(BacksOff, 0, tried(yesterday), failed(1000, -5)), works, works, works, works,
 			}, false, 0, [2]string{"- - - - - - - -", "join join join join - - - -"}},
-		{"While no machine of the cluster works, it waits at most 90 minutes.",
+		{"While no machine of the cluster works, that time is at most 90 minutes.",
 			[]Machine{in(BacksOff, 0, tried(0), failed(9, 15))}, false, 90, [2]string{"-", "join"}},
 		{"The wait ends when another machine begins to work.",
 			[]Machine{in(BacksOff, 0, tried(0), failed(9, 15)), in(Works, 30)}, false, 31, [2]string{"- -", "join -"}},
-		{"A host that has failed again after such a recovery keeps waiting, because the fault is its own.",
+		{"A host that fails although others have begun to work keeps waiting, because the fault is its own.",
 			[]Machine{in(BacksOff, 0, tried(0), failed(4, 15), alone), in(Works, 30)}, false, 80, [2]string{"- -", "join -"}},
 
 		{"They take turns, one every 15 minutes, the least recently tried first.",
@@ -99,10 +99,10 @@ func rules() []rule {
 
 		{"It loses its pods after 10 minutes.",
 			[]Machine{in(SilentHost, 0), lent, lent}, false, 10, [2]string{"- outage outage", "release outage outage"}},
-		{"While most hosts are that silent, it keeps them for an hour.",
+		{"While most hosts of the cluster answer neither way, it keeps its pods for an hour.",
 			[]Machine{in(SilentHost, 0), in(SilentHost, 0), in(SilentHost, 0), works}, false,
 			60, [2]string{"outage outage outage -", "release release release -"}},
-		{"From then on it is off, and counts neither as working nor as down.",
+		{"Once it has lost its pods, it counts as off: neither as working nor as down.",
 			[]Machine{in(SilentHost, -20, released), in(SilentHost, -70), lent, lent}, false, 15, [2]string{"release release - -", "release release replace replace"}},
 	}
 }
