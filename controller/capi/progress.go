@@ -15,8 +15,13 @@ func BootstrapReady(machine *unstructured.Unstructured) (ready bool, why string)
 
 // InfrastructureReady reports whether the host of a Machine is set up. If not, why is Cluster API's
 // message, if any.
+//
+// A restore or `clusterctl move` drops the status, and k0smotron does not report a RemoteMachine with
+// a providerID as provisioned again. So spec.providerID counts, too: Cluster API copies it to the
+// Machine only after the host was set up.
 func InfrastructureReady(machine *unstructured.Unstructured) (ready bool, why string) {
-	return isTrue(machine, "infrastructureReady") || isTrue(machine, "initialization", "infrastructureProvisioned"),
+	providerID, _, _ := unstructured.NestedString(machine.Object, "spec", "providerID")
+	return providerID != "" || isTrue(machine, "infrastructureReady") || isTrue(machine, "initialization", "infrastructureProvisioned"),
 		conditionMessage(machine, "InfrastructureReady")
 }
 

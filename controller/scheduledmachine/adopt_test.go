@@ -109,7 +109,7 @@ func TestAdopt_IgnoresOtherMachines(t *testing.T) {
 }
 
 func TestHold_SurvivesRestore(t *testing.T) {
-	d := newFixture(t, reclaimed(monday.Add(-holdCopyDelay), ptr.To(monday.Add(25*time.Hour))))
+	d := newFixture(t, reclaimed(monday, ptr.To(monday.Add(25*time.Hour))))
 	d.reconcile()
 	d.restore()
 	d.reconcile()

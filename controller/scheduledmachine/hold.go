@@ -1,6 +1,7 @@
 package scheduledmachine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -14,10 +15,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
-
-// holdCopyDelay is the time from the end of a removal until the annotation HoldAnnotation is
-// written. Many machines may be removed at the same time, and the API server is busy with that.
-const holdCopyDelay = time.Minute
 
 // updateHold keeps a reclaimed machine out of its cluster until returnAfter is over or a user
 // releases it.
@@ -46,7 +43,7 @@ func (r *Reconciler) updateHold(ctx context.Context, s *scope) (wait, error) {
 		}
 	}
 	s.set(v1alpha1.ConditionReclaimed, yes(v1alpha1.ReasonEmergencyReclaim, s.heldMessage()))
-	return wait{until: s.next(returnsAt, reclaimed.MachineGoneAt.Add(holdCopyDelay))}, r.copyHold(ctx, s)
+	return wait{until: s.next(returnsAt)}, r.copyHold(ctx, s)
 }
 
 // release ends the hold, and enables the schedule if a controller disabled it for this reclaim. That
@@ -63,35 +60,31 @@ func (r *Reconciler) release(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// restoreHold restores status.reclaim from HoldAnnotation after a restore or a move.
+// restoreHold restores status.reclaim from HoldAnnotation after a restore or a move. A removal that
+// was under way counts as complete, because its UIDs are void. A Machine that was restored with it
+// leaves like any other that is not due.
 func (s *scope) restoreHold() {
-	text := s.sm.Annotations[v1alpha1.HoldAnnotation]
-	if s.sm.Status.Reclaim != nil || text == "" {
+	if s.sm.Status.Reclaim != nil {
 		return
 	}
-	reclaimed := &v1alpha1.ReclaimStatus{}
-	if json.Unmarshal([]byte(text), reclaimed) == nil && reclaimed.ID != "" && reclaimed.Complete() {
-		s.sm.Status.Reclaim = reclaimed
+	if copied := s.sm.CopiedHold(); copied != nil {
+		copied.MachineGoneAt = cmp.Or(copied.MachineGoneAt, new(times.Micro(s.now)))
+		s.sm.Status.Reclaim = copied
 	}
 }
 
-// copyHold updates HoldAnnotation, and removes it when the machine is no longer held out.
+// copyHold updates HoldAnnotation, which package emergency has written, and removes it when the machine
+// is no longer held out.
 func (r *Reconciler) copyHold(ctx context.Context, s *scope) error {
-	was, exists := s.sm.Annotations[v1alpha1.HoldAnnotation]
-	if !s.sm.Status.Reclaim.Holds() {
-		if !exists {
-			return nil
-		}
+	_, exists := s.sm.Annotations[v1alpha1.HoldAnnotation]
+	switch holds := s.sm.Status.Reclaim.Holds(); {
+	case holds && !s.sm.HoldIsCopied():
+		text, _ := json.Marshal(s.sm.Status.Reclaim) // strings and times always encode
+		return r.annotate(ctx, s, "updating annotation 5spot.finos.org/hold", map[string]any{v1alpha1.HoldAnnotation: string(text)}, nil)
+	case !holds && exists:
 		return r.annotate(ctx, s, "removing annotation 5spot.finos.org/hold", map[string]any{v1alpha1.HoldAnnotation: nil}, nil)
 	}
-	if !s.reached(s.sm.Status.Reclaim.MachineGoneAt.Add(holdCopyDelay)) {
-		return nil
-	}
-	text, err := json.Marshal(s.sm.Status.Reclaim)
-	if err != nil || was == string(text) {
-		return err
-	}
-	return r.annotate(ctx, s, "updating annotation 5spot.finos.org/hold", map[string]any{v1alpha1.HoldAnnotation: string(text)}, nil)
+	return nil
 }
 
 // annotate patches annotations and, if not nil, the spec. The patch fails with a conflict if the
