@@ -144,13 +144,8 @@ func (d desired) labelled() *verdict {
 // Node.
 func (d desired) mirror(o *observed) *verdict {
 	text := d.node.AgentState
-	if d.noInstaller {
-		return no(v1alpha1.ReasonNoInstaller, "Node %s takes pods although no agent has reported, because the child cluster has no DaemonSet %s. "+
-			"Unless the shell tool runs on the host, its owner cannot reclaim it: apply install-child.yaml", d.node.Name, installerName)
-	}
 	if text == "" {
-		return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
-			o.forbidden(), d.remedy("a program that reports no state", v1alpha1.AgentCheckOff)))
+		return d.unreported(o)
 	}
 	state, err := reclaim.ParseAgentState(text)
 	if err != nil {
@@ -179,6 +174,20 @@ func (d desired) mirror(o *observed) *verdict {
 		message += ", with its own list instead of spec.killIfCommands"
 	}
 	return &verdict{metav1.ConditionTrue, working(state.State), message}
+}
+
+// unreported returns the condition for a Node on which no agent has reported.
+func (d desired) unreported(o *observed) *verdict {
+	switch {
+	case d.noInstaller:
+		return no(v1alpha1.ReasonNoInstaller, "Node %s takes pods although no agent has reported, because the child cluster has no DaemonSet %s. "+
+			"Unless the shell tool runs on the host, its owner cannot reclaim it: apply install-child.yaml", d.node.Name, installerName)
+	case d.lostInstaller:
+		return no(v1alpha1.ReasonInstalling, "Node %s takes no pods: this machine or its cluster has had an agent, none reports now, and the child cluster has no DaemonSet %s. "+
+			"Apply install-child.yaml, or start the agent or the shell tool on the host", d.node.Name, installerName)
+	}
+	return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
+		o.forbidden(), d.remedy("a program that reports no state", v1alpha1.AgentCheckOff)))
 }
 
 // remedy returns what to do about an agent that does not get its program or its list. check is the

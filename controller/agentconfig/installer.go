@@ -22,16 +22,24 @@ const (
 	installerInterval = time.Minute
 )
 
-// exemptWithoutInstaller sets noInstaller of the machines if their cluster has no installer. If that
-// cannot be read, they keep requiring an agent. asked reports whether any machine depends on the answer.
+// exemptWithoutInstaller sets noInstaller of the machines if their cluster has no installer, or
+// lostInstaller if they have had an agent. If the DaemonSet cannot be read, they keep requiring an agent.
+// asked reports whether any machine depends on the answer.
 func exemptWithoutInstaller(ctx context.Context, connection *childcluster.Connection, machines []desired) (asked bool) {
 	if !slices.ContainsFunc(machines, desired.dependsOnInstaller) {
 		return false
 	}
 	var found appsv1.DaemonSetList
 	err := listInstaller(ctx, connection, &found, client.Limit(1))
+	if err != nil || len(found.Items) > 0 {
+		return true
+	}
+	hadInstaller := clusterHadInstaller(machines)
 	for i, d := range machines {
-		machines[i].noInstaller = err == nil && len(found.Items) == 0 && d.dependsOnInstaller()
+		if d.dependsOnInstaller() {
+			hadAgent := hadInstaller || d.agentSeen() != ""
+			machines[i].noInstaller, machines[i].lostInstaller = !hadAgent, hadAgent
+		}
 	}
 	return true
 }

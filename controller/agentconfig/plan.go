@@ -26,6 +26,8 @@ type desired struct {
 	expired bool
 	// noInstaller is true if no agent is required, because the child cluster has nothing that installs one.
 	noInstaller bool
+	// lostInstaller replaces noInstaller once the machine or its cluster has had an agent.
+	lostInstaller bool
 	// yields is true while the Node is left to another controller.
 	yields bool
 	// doubtful is the name of a Node that Cluster API mapped to the machine and that may belong to

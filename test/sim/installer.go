@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +18,19 @@ import (
 func Installer() *appsv1.DaemonSet {
 	const name = "5spot-reclaim-agent"
 	return &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: name, Labels: map[string]string{"app.kubernetes.io/name": name}}}
+}
+
+// DeleteInstaller deletes the DaemonSet. Its pods uninstall the agents of the hosts, which report that
+// they have stopped, and no later join installs one.
+func (w *World) DeleteInstaller(hosts ...*Host) {
+	require.NoError(w.t, w.Child.Delete(w.t.Context(), Installer()))
+	for _, h := range hosts {
+		if h.agent.armed && h.online() {
+			h.agent.annotate(map[string]string{reclaim.AnnotationAgentState: `{"state":"standby"}`})
+		}
+		h.agent.installed = false
+		h.Break(AgentDead)
+	}
 }
 
 // pull returns how long the installer's image takes. Only a slow one gets a pod.

@@ -56,7 +56,8 @@ func (c *Checker) running(ctx context.Context, child cluster, machines []*machin
 	if err != nil {
 		return under("system-pods", child.unchecked("Nodes", err))
 	}
-	return append(under("dns", child.dns(ctx, nodes, machines, c.Now)), each(machines, func(sm **machine) []Finding {
+	found := append(child.lostInstaller(ctx, machines), under("dns", child.dns(ctx, nodes, machines, c.Now))...)
+	return append(found, each(machines, func(sm **machine) []Finding {
 		return about(child.podsOf(ctx, *sm, nodes, c.Now), c.name((*sm).Namespace, (*sm).Name))
 	})...)
 }
@@ -78,10 +79,16 @@ func (c cluster) podsOf(ctx context.Context, sm *machine, nodes map[string]node,
 		return under("system-pods", c.unchecked("Pods", err))
 	}
 	found := under("system-pods", c.systemPods(pods.Items, now))
-	if sm.Spec.HostIsolation == v1alpha1.HostIsolationFull && k0smotron.GetsJoinCheck(sm) {
+	if needsFirewall(sm) {
 		found = append(found, under("firewall", c.firewall(n, pods.Items))...)
 	}
 	return found
+}
+
+// needsFirewall reports whether our rules keep pods from the owner's networks. With a network namespace
+// of its own, the cluster cannot reach them, whatever its network plugin is.
+func needsFirewall(sm *machine) bool {
+	return sm.Spec.HostIsolation == v1alpha1.HostIsolationFull && k0smotron.GetsJoinCheck(sm) && !k0smotron.HasOwnNetwork(sm)
 }
 
 func (c cluster) systemPods(pods []corev1.Pod, now time.Time) (found []Finding) {
