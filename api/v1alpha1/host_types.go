@@ -24,7 +24,7 @@ const (
 	HostIsolationMounts HostIsolation = "Mounts"
 	// HostIsolationFiles hides home directories, sessions and removable disks.
 	HostIsolationFiles HostIsolation = "Files"
-	// HostIsolationFull keeps pods from the owner's networks.
+	// HostIsolationFull keeps the pods on kube-router's bridge from the owner's networks.
 	HostIsolationFull HostIsolation = "Full"
 )
 

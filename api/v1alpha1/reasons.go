@@ -2,7 +2,7 @@ package v1alpha1
 
 // Reasons of the condition Ready.
 const (
-	// ReasonNodeReady: the schedule is open, and the Node is Ready.
+	// ReasonNodeReady: the schedule is open, and the Node is Ready and takes pods.
 	ReasonNodeReady = "NodeReady"
 	// ReasonPending: the schedule is open, and there is no Machine yet.
 	ReasonPending = "Pending"
@@ -12,6 +12,24 @@ const (
 	ReasonEmergencyRemove = "EmergencyRemove"
 	// ReasonKillSwitch: there is no Machine, because spec.killSwitch is true.
 	ReasonKillSwitch = "KillSwitch"
+	// ReasonAPIError: the controller's requests for this machine have failed for 30 seconds. The other
+	// conditions may be outdated. Also the reason of an event.
+	ReasonAPIError = "APIError"
+)
+
+// Reasons of the condition Ready while the Node is Ready and takes no pods, beside
+// ReasonAgentNotArmed. All but the last are conditions of the Node, and reasons of events.
+const (
+	// ReasonDiskPressure: the host is short of disk space or inodes.
+	ReasonDiskPressure = "DiskPressure"
+	// ReasonMemoryPressure: the host is short of memory.
+	ReasonMemoryPressure = "MemoryPressure"
+	// ReasonPIDPressure: the host is short of process IDs.
+	ReasonPIDPressure = "PIDPressure"
+	// ReasonNetworkUnavailable: the network plugin has not set up the Node.
+	ReasonNetworkUnavailable = "NetworkUnavailable"
+	// ReasonNodeCordoned: the Node is cordoned.
+	ReasonNodeCordoned = "NodeCordoned"
 )
 
 // Reasons of the conditions Ready and Stalled. The controller cannot continue until a user changes

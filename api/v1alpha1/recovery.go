@@ -83,8 +83,9 @@ type ReplacementStatus struct {
 	Reason string `json:"reason"`
 	// failedAt is when its removal began.
 	FailedAt metav1.Time `json:"failedAt"`
-	// alone is true if another machine of the cluster began to work before that, and after the previous
-	// failure. Otherwise the next such machine ends the backoff.
+	// alone is true if the cause seems to be this host, because other machines began to work while it
+	// failed. It then waits for its whole backoff. If false, the backoff ends early when another
+	// machine of the cluster begins to work.
 	// +optional
 	Alone bool `json:"alone,omitempty"`
 }

@@ -1,6 +1,11 @@
 package v1alpha1
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // ConditionWakeFailed, present while true: the host has not answered after three attempts of
 // spec.wakeOnLAN. The message names what to check.
@@ -10,8 +15,18 @@ const ConditionWakeFailed = "WakeFailed"
 const ReasonHostStaysSilent = "HostStaysSilent"
 
 // ConditionWakeSuspended, present while true: the host has refused to join because of
-// /etc/5spot/keep, and is not woken until it has joined again.
+// /etc/5spot/keep, and is not woken until it has joined again, or ReleaseAnnotation has
+// the value of WakeSuspension.
 const ConditionWakeSuspended = "WakeSuspended"
+
+// WakeSuspension returns the lastTransitionTime of the condition WakeSuspended in RFC 3339, or "".
+// It identifies one suspension, so that a release does not end the next one.
+func (s *ScheduledMachineStatus) WakeSuspension() string {
+	if c := meta.FindStatusCondition(s.Conditions, ConditionWakeSuspended); c != nil && c.Status == metav1.ConditionTrue {
+		return c.LastTransitionTime.UTC().Format(time.RFC3339)
+	}
+	return ""
+}
 
 // ReasonKeptByOwner is the reason of the condition WakeSuspended.
 const ReasonKeptByOwner = "KeptByOwner"
@@ -49,7 +64,7 @@ type WakeStatus struct {
 	// +optional
 	Woken int32 `json:"woken,omitempty"`
 	// refused is true if the host is not woken because it has refused to join: until nextAt or, without
-	// that, until it has joined again.
+	// that, until it has joined again or `kubectl fivespot return` resumes the waking.
 	// +optional
 	Refused bool `json:"refused,omitempty"`
 }

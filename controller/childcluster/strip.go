@@ -72,7 +72,7 @@ func strippedNode(node *corev1.Node) *corev1.Node {
 			ProviderID: cut(node.Spec.ProviderID, maxField), Unschedulable: node.Spec.Unschedulable, Taints: strippedTaints(node.Spec.Taints),
 		},
 		Status: corev1.NodeStatus{
-			Conditions:   readyCondition(node.Status.Conditions),
+			Conditions:   append(readyCondition(node.Status.Conditions), firstObstacle(node.Status.Conditions)...),
 			Allocatable:  allocatableCPU(node.Status.Allocatable),
 			VolumesInUse: firstVolume(node.Status.VolumesInUse),
 			NodeInfo: corev1.NodeSystemInfo{
@@ -112,6 +112,34 @@ func readyCondition(conditions []corev1.NodeCondition) []corev1.NodeCondition {
 		}
 	}
 	return nil
+}
+
+// firstObstacle returns the first condition for which the scheduler places no pods, without its texts.
+func firstObstacle(conditions []corev1.NodeCondition) []corev1.NodeCondition {
+	for _, c := range conditions {
+		switch c.Type {
+		case corev1.NodeDiskPressure, corev1.NodeMemoryPressure, corev1.NodePIDPressure, corev1.NodeNetworkUnavailable:
+			if c.Status == corev1.ConditionTrue {
+				return []corev1.NodeCondition{{Type: c.Type, Status: c.Status}}
+			}
+		}
+	}
+	return nil
+}
+
+// Obstacle returns why the Node takes no pods even if it is Ready and has an agent, as a reason of a
+// ScheduledMachine's condition Ready, or "". The cordon of an emergency removal does not count, because
+// a second writer of the status would delay that removal.
+func (n *Node) Obstacle() string {
+	for _, c := range n.stripped.Status.Conditions {
+		if c.Type != corev1.NodeReady {
+			return string(c.Type)
+		}
+	}
+	if n.Unschedulable && !n.Requested {
+		return v1alpha1.ReasonNodeCordoned
+	}
+	return ""
 }
 
 // firstVolume shows that volumes are in use; which ones they are is not read.

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
 func TestStripNode_KeepsWhatIsReadAndCutsWhatIsTooLong(t *testing.T) {
@@ -52,4 +53,20 @@ func TestStripSecret_KeepsOnlyKubeconfigs(t *testing.T) {
 	got, err = StripSecret(ca)
 	require.NoError(t, err)
 	require.Empty(t, got.(*corev1.Secret).Data)
+}
+
+func TestObstacle_IsAConditionThatKeepsPodsAway(t *testing.T) {
+	for kind, want := range map[corev1.NodeConditionType]string{
+		corev1.NodeDiskPressure: v1alpha1.ReasonDiskPressure, corev1.NodeMemoryPressure: v1alpha1.ReasonMemoryPressure,
+		corev1.NodePIDPressure: v1alpha1.ReasonPIDPressure, corev1.NodeNetworkUnavailable: v1alpha1.ReasonNetworkUnavailable, "EtcdIsVoter": "",
+	} {
+		node := &corev1.Node{Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{
+			{Type: kind, Status: corev1.ConditionTrue, Message: strings.Repeat("x", 1<<20)}, {Type: corev1.NodeReady, Status: corev1.ConditionTrue},
+		}}}
+		require.Equal(t, want, NodeOf(strippedNode(node)).Obstacle())
+		require.True(t, NodeOf(node).Ready)
+		require.Less(t, strippedNode(node).Size(), 1<<10)
+		node.Status.Conditions[0].Status = corev1.ConditionFalse
+		require.Empty(t, NodeOf(node).Obstacle())
+	}
 }

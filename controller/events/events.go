@@ -4,6 +4,7 @@ package events
 
 import (
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/client-go/tools/events"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // Phase records a phase transition. The reason of the event is the new phase.
@@ -45,6 +47,23 @@ func Faults(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []met
 	if is != nil && is.Status == metav1.ConditionFalse && !sameReason {
 		send(to, sm, corev1.EventTypeWarning, is.Reason, is.Message)
 	}
+}
+
+// Blocked records a new reason for which an Active machine needs an administrator. In other phases,
+// the cause has an event of its own, and so has an API error.
+func Blocked(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []metav1.Condition, now time.Time) {
+	is := status.Blocked(&sm.Status, now)
+	if is == nil || sm.Status.Phase != v1alpha1.PhaseActive || is.Reason == v1alpha1.ReasonAPIError {
+		return
+	}
+	if !repeats(meta.FindStatusCondition(before, v1alpha1.ConditionReady), is) {
+		send(to, sm, corev1.EventTypeWarning, is.Reason, is.Message)
+	}
+}
+
+// APIError records that the requests for a machine keep failing.
+func APIError(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, note string) {
+	send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonAPIError, note)
 }
 
 // repeats reports whether a condition is unchanged. was may be nil.

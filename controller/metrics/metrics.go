@@ -46,7 +46,7 @@ type Metrics struct {
 	reconciles, errors, replacements         *prometheus.CounterVec
 	evaluations, requests, drains, evictions *prometheus.CounterVec
 	returns                                  prometheus.Counter
-	waiting                                  prometheus.Gauge
+	waiting, failing                         prometheus.Gauge
 	requested, steps                         *prometheus.HistogramVec
 	running                                  running
 }
@@ -73,6 +73,8 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 			Help: "Reclaimed machines that were released to follow their schedule again."}),
 		waiting: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: namespace, Name: "reclaim_requests_waiting",
 			Help: "Requests of Nodes whose removal has not begun after ten seconds. Only the leader counts them."}),
+		failing: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: namespace, Name: "failing_machines",
+			Help: "Machines for which requests to an API server keep failing. Only the leader counts them."}),
 		requested: histogram("reclaim_observed_seconds",
 			"Time from a Node's request, by the node's clock, until the controller observed it."),
 		steps: histogram("removal_step_seconds",
@@ -81,7 +83,7 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 	}
 	m.zero()
 	for _, collector := range []prometheus.Collector{
-		m.reconciles, m.errors, m.replacements, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.requested, m.steps,
+		m.reconciles, m.errors, m.replacements, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.failing, m.requested, m.steps,
 	} {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("registering metrics: %w", err)
@@ -131,6 +133,10 @@ func (m *Metrics) Request(outcome Outcome) { m.requests.WithLabelValues(string(o
 
 // AddWaiting changes the number of requests that wait.
 func (m *Metrics) AddWaiting(change int) { m.waiting.Add(float64(change)) }
+
+// AddFailing changes the number of machines with an API error that persists. It is not taken from their
+// status, because that may be what cannot be written.
+func (m *Metrics) AddFailing(change int) { m.failing.Add(float64(change)) }
 
 // Replacement counts the removal of a broken Machine, by status.replacement.reason.
 func (m *Metrics) Replacement(reason string) { m.replacements.WithLabelValues(reason).Inc() }

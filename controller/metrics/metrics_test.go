@@ -199,3 +199,27 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 		fivespot_scheduledmachines{phase="Terminated",scheduled="true"} 0
 	`)
 }
+
+func TestRegisterState_CountsBlockedMachinesByReason(t *testing.T) {
+	var machines []metrics.Machine
+	for _, reason := range []string{v1alpha1.ReasonDiskPressure, v1alpha1.ReasonRefused, "OfALaterVersion", v1alpha1.ReasonHostRefuses, v1alpha1.ReasonPending} {
+		machines = append(machines, metrics.MachineOf(&v1alpha1.ScheduledMachineStatus{Conditions: []metav1.Condition{
+			{Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: reason},
+		}}))
+	}
+	registry := prometheus.NewRegistry()
+	require.NoError(t, metrics.RegisterState(registry, metrics.Sources{
+		Machines: func() []metrics.Machine { return machines }, Children: func() (int, int) { return 1, 0 }, Leader: func() bool { return true },
+	}))
+	families, err := registry.Gather()
+	require.NoError(t, err)
+	counts := map[string]float64{}
+	for _, family := range families {
+		for _, series := range family.GetMetric() {
+			if count := series.GetGauge().GetValue(); family.GetName() == "fivespot_blocked_machines" && count > 0 {
+				counts[series.GetLabel()[0].GetValue()] = count
+			}
+		}
+	}
+	require.Equal(t, map[string]float64{"DiskPressure": 1, "Refused": 1, "Other": 1}, counts)
+}

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	smstatus "5spot.finos.org/node-reclaim/controller/status"
 )
 
 // Sources provide the values of gauges at the time of a scrape.
@@ -40,6 +41,8 @@ type Machine struct {
 	Unresolved bool
 	// WakeFailed reports whether the condition WakeFailed is True.
 	WakeFailed bool
+	// Blocked is the reason of the condition Ready if the machine needs an administrator, or "".
+	Blocked string
 	// LentCores is the allocatable CPU of the Node while it takes pods.
 	LentCores float64
 }
@@ -59,6 +62,9 @@ func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
 	machine.Unarmed = awaiting != nil && awaiting.Reason == v1alpha1.ReasonAgentNotArmed && time.Since(awaiting.LastTransitionTime.Time) >= ArmingDelay
 	if replacement := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReplacement); replacement != nil {
 		machine.Broken = replacement.Reason != v1alpha1.ReasonRetrying || awaiting != nil
+	}
+	if ready := smstatus.Blocked(status, time.Now()); ready != nil {
+		machine.Blocked = ready.Reason
 	}
 	return machine
 }
@@ -83,6 +89,7 @@ func RegisterState(registry prometheus.Registerer, sources Sources) error {
 		unresolved: gauge("unresolved_schedules", "ScheduledMachines whose schedule provider gives no answer."),
 		outage:     gauge("shared_outage_machines", "Machines that do not work for a cause that others share."),
 		wakeFailed: gauge("wake_failed_machines", "Machines whose host does not answer after Wake-on-LAN packets."),
+		blocked:    gauge("blocked_machines", "Machines that take no pods until an administrator acts, by the reason of their condition Ready.", "reason"),
 		children:   gauge("child_clusters", "Child clusters of ScheduledMachines by state: connected or lost.", "state"),
 		leader:     gauge("leader", "1 on the leader, 0 on a standby replica."),
 		suspended:  gauge("eject_suspended", "1 while --suspend-eject suspends the removals that Nodes request."),
@@ -98,13 +105,13 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 }
 
 type stateCollector struct {
-	sources                                                                                          Sources
-	machines, notClean, unarmed, broken, unresolved, outage, wakeFailed, children, leader, suspended *prometheus.Desc
+	sources                                                                                                   Sources
+	machines, notClean, unarmed, broken, unresolved, outage, wakeFailed, blocked, children, leader, suspended *prometheus.Desc
 }
 
 // Describe implements prometheus.Collector.
 func (c *stateCollector) Describe(to chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.unarmed, c.broken, c.unresolved, c.outage, c.wakeFailed, c.children, c.leader, c.suspended} {
+	for _, desc := range []*prometheus.Desc{c.machines, c.notClean, c.unarmed, c.broken, c.unresolved, c.outage, c.wakeFailed, c.blocked, c.children, c.leader, c.suspended} {
 		to <- desc
 	}
 }
@@ -116,7 +123,11 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 	}
 	counts, notClean := map[Machine]int{}, map[string]int{}
 	var unarmed, broken, unresolved, outage, wakeFailed int
-	for _, machine := range c.sources.Machines() {
+	machines := c.sources.Machines()
+	for reason, count := range countBlocked(machines) {
+		send(c.blocked, count, reason)
+	}
+	for _, machine := range machines {
 		if machine.Phase == "" {
 			machine.Phase = v1alpha1.PhasePending
 		}
@@ -143,6 +154,26 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 	send(c.children, lost, "lost")
 	send(c.leader, number(c.sources.Leader()))
 	send(c.suspended, number(c.sources.Suspended))
+}
+
+// countBlocked counts machines by their reason. Unknown ones count as Other, which limits the number of
+// series.
+func countBlocked(machines []Machine) map[string]int {
+	const other = "Other"
+	counts := map[string]int{
+		v1alpha1.ReasonAPIError: 0, v1alpha1.ReasonDiskPressure: 0, v1alpha1.ReasonMemoryPressure: 0, v1alpha1.ReasonPIDPressure: 0,
+		v1alpha1.ReasonNetworkUnavailable: 0, v1alpha1.ReasonWaitingForBootstrap: 0, v1alpha1.ReasonNodeIdentityMismatch: 0,
+		v1alpha1.ReasonInvalidSchedule: 0, v1alpha1.ReasonInvalidSpec: 0, v1alpha1.ReasonNameTaken: 0, v1alpha1.ReasonOtherName: 0,
+		v1alpha1.ReasonKindNotServed: 0, v1alpha1.ReasonRefused: 0, other: 0,
+	}
+	for _, machine := range machines {
+		if _, known := counts[machine.Blocked]; known {
+			counts[machine.Blocked]++
+		} else if machine.Blocked != "" {
+			counts[other]++
+		}
+	}
+	return counts
 }
 
 func number(is bool) int {

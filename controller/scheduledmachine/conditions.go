@@ -178,23 +178,6 @@ func (s *scope) setTaintConflict() {
 		describeConflicts(s.taints.Conflicts)+". It is not overwritten: correct spec.nodeTaints, or remove the taint from the Node")
 }
 
-// ready returns the condition Ready. It is True for a machine that is out of its cluster as its spec
-// requires, and for one whose Node is Ready and has its taints.
-func (s *scope) ready(current row, message string) verdict {
-	switch {
-	case current.phase == v1alpha1.PhaseInactive, current.phase == v1alpha1.PhaseDisabled, current.phase == v1alpha1.PhaseTerminated:
-		return yes(current.reason, cmp.Or(message, s.scheduled().message))
-	case current.reason != "":
-		return no(current.reason, message)
-	}
-	for _, v := range []verdict{s.machineReady(), s.nodeTainted()} {
-		if v.status != metav1.ConditionTrue {
-			return v
-		}
-	}
-	return yes(v1alpha1.ReasonNodeReady, "")
-}
-
 // faultReason returns the reason of a Fault, or "" if there is none.
 func (s *scope) faultReason() string {
 	var fault *Fault

@@ -5,6 +5,7 @@
 // Each reconcile observes the objects and the host (observe.go, health.go), decides on a state
 // (state.go), runs the steps of that state (lifecycle.go), and writes the status (status.go). Most
 // steps are in the file with the name of their state. Those that remove a Machine are in remove.go.
+// joinrules.go decides whether a machine may join, and failure.go reports errors that persist.
 // What happens to a machine that does not work is decided in package repair.
 //
 // It never creates a Machine while a reclaim holds the machine out (package emergency). To be sure

@@ -133,7 +133,7 @@ func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
 	if last := s.condition(v1alpha1.ConditionShuttingDown); last.reason == v1alpha1.ReasonDraining {
 		unmount.message = last.message // the event DrainTimedOut lists the pods from it
 	}
-	return unmount, drain.DeletePodsWithVolumes(ctx, s.child, s.node)
+	return unmount, ofChild(drain.DeletePodsWithVolumes(ctx, s.child, s.node))
 }
 
 // markRemainingPods sets the condition DisruptionTarget on the pods that end with the Machine. An
@@ -167,15 +167,15 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 	}
 	live, err := s.child.LiveNode(ctx, s.node.Name)
 	if live == nil || live.Unschedulable {
-		return err
+		return ofChild(err)
 	}
 	s.sm.Status.Shutdown.CordonedNodeUID = live.UID
 	if err := r.store(ctx, s); err != nil {
 		return err
 	}
-	return s.child.PatchNode(ctx, live.Name, live.UID, childcluster.NodePatch{
+	return ofChild(s.child.PatchNode(ctx, live.Name, live.UID, childcluster.NodePatch{
 		Unschedulable: new(true), Annotations: map[string]any{v1alpha1.CordonedAnnotation: "true"},
-	})
+	}))
 }
 
 // drainEnd returns the time at which the drain times out, or the zero time if it has no limit.

@@ -64,7 +64,7 @@ func refusalMessage(reason k0smotron.JoinRefusalReason) string {
 		return "The host cannot be checked: the SSH user may not write to it, or its file system is read-only. " +
 			"A user other than root needs useSudo in spec.infrastructureSpec.spec, and sudo without a password. Try: ssh USER@ADDRESS sudo -n true"
 	}
-	return "The host cannot be checked before it joins, is not suitable, or runs on battery. On the host, the cause is in: journalctl -t 5spot-join"
+	return "The host cannot be checked before it joins, runs on battery, has a full disk, or is not suitable. On the host, the cause is in: journalctl -t 5spot-join"
 }
 
 // retryJoin changes an annotation of the infrastructure object, so that k0smotron reconciles it and

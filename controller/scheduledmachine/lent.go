@@ -21,7 +21,7 @@ func cancelShutdown(ctx context.Context, s *scope) (wait, error) {
 	}
 	err := returnToService(ctx, s)
 	if nodeGone := childcluster.Moved(err) && !apierrors.IsConflict(err); err != nil && !nodeGone {
-		return wait{}, err
+		return wait{}, ofChild(err)
 	}
 	s.sm.Status.Shutdown = nil
 	return wait{}, nil

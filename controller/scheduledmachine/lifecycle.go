@@ -22,16 +22,14 @@ type row struct {
 // in decide. docs/concepts/architecture.md has the same table.
 func (r *Reconciler) lifecycle() map[state]row {
 	return map[state]row{
-		closed:     {v1alpha1.PhaseInactive, v1alpha1.ReasonOutOfSchedule, nil},
-		disabled:   {v1alpha1.PhaseDisabled, v1alpha1.ReasonScheduleDisabled, []step{awaitEnabled}},
-		heldOut:    {v1alpha1.PhaseDisabled, v1alpha1.ReasonEmergencyReclaim, []step{awaitRelease}},
-		terminated: {v1alpha1.PhaseTerminated, v1alpha1.ReasonKillSwitch, []step{awaitKillSwitch}},
-		waitingToJoin: {v1alpha1.PhasePending, v1alpha1.ReasonPending, []step{
-			awaitCluster, awaitResume("no machine is created"), awaitBackoff, r.awaitTurn, r.createMachine,
-		}},
+		closed:        {v1alpha1.PhaseInactive, v1alpha1.ReasonOutOfSchedule, nil},
+		disabled:      {v1alpha1.PhaseDisabled, v1alpha1.ReasonScheduleDisabled, []step{awaitEnabled}},
+		heldOut:       {v1alpha1.PhaseDisabled, v1alpha1.ReasonEmergencyReclaim, []step{awaitRelease}},
+		terminated:    {v1alpha1.PhaseTerminated, v1alpha1.ReasonKillSwitch, []step{awaitKillSwitch}},
+		waitingToJoin: {v1alpha1.PhasePending, v1alpha1.ReasonPending, []step{awaitPermission, r.awaitTurn, r.createMachine}},
 		joining: {v1alpha1.PhasePending, "", []step{
-			awaitResume("its join is not retried"), cancelShutdown, r.deleteAbandonedMachine, r.deleteOutdatedMachine, r.followJoin,
-			reportHealth, r.replaceBrokenMachine,
+			awaitResume("its Machine is kept, and the provider may still join the host"), cancelShutdown, r.deleteAbandonedMachine,
+			r.deleteOutdatedMachine, r.followJoin, reportHealth, r.replaceBrokenMachine,
 		}},
 		lent: {v1alpha1.PhaseActive, "", []step{
 			awaitResume("its Node is not changed"), cancelShutdown, r.applyTaints, r.replaceMovedMachine, reportHealth, r.replaceBrokenMachine, awaitAgent,
@@ -67,7 +65,7 @@ func (r *Reconciler) preparation() []step {
 
 // upkeep returns the steps that follow those of every state. None of them waits.
 func (r *Reconciler) upkeep() []step {
-	return []step{r.wakeHost, r.markNode, r.checkHostClean}
+	return []step{r.wakeHost, r.markNode, r.checkHostClean, watchAgent}
 }
 
 // step is one idempotent part of a reconcile. It never sleeps: it returns what it waits for.

@@ -49,6 +49,7 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 		}
 	}
 	s.sm.Status.LastScheduledTime = new(metav1.NewTime(s.now))
+	r.failures.createdAt.Store(s.now.UnixNano())
 	ctrl.LoggerFrom(ctx).Info("Machine created")
 	return wait{message: creatingMessage, inJoinQueue: true}, nil
 }

@@ -21,7 +21,7 @@ func (s *scope) facts() facts {
 	f := facts{
 		deleted: s.deleted(), killSwitch: s.sm.Spec.KillSwitch, heldOut: status.Reclaim.Holds(), disabled: !s.sm.Spec.IsEnabled(),
 		open: status.InSchedule, fault: s.fault != nil, replacing: s.replacing(), clusterDeleted: s.clusterDeleted(),
-		ready: s.hasReadyNode() || wasReady,
+		ready: s.hasReadyNode() || wasReady, withdrawn: s.joinWithdrawn(),
 	}
 	if s.machine != nil {
 		f.machine, f.machineDeleted = true, s.machine.GetDeletionTimestamp() != nil

@@ -112,13 +112,15 @@ func TestPause_TaintsAreNotChanged(t *testing.T) {
 	require.Len(t, d.node().Spec.Taints, 1)
 }
 
-func TestPause_JoinIsNotRetried(t *testing.T) {
+func TestPause_JoinIsLeftToTheProvider(t *testing.T) {
 	d := newFixture(t)
 	d.reconcile()
 	d.refuse(75)
 	d.pause(true)
 	d.reconcileUntilStable()
 	require.Empty(t, d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
+	require.Nil(t, d.machine().GetDeletionTimestamp())
+	require.Contains(t, d.stored().Status.Message, "the provider may still join the host")
 	d.pause(false)
 	d.reconcileUntilStable()
 	require.NotEmpty(t, d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation])

@@ -2,7 +2,7 @@ package scheduledmachine
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -76,6 +76,7 @@ type Reconciler struct {
 
 	// creating has the addresses of the hosts for which a reconcile is about to create a Machine.
 	creating sync.Map
+	failures failures
 }
 
 // Controller describes the controller.
@@ -131,8 +132,14 @@ func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Objec
 
 func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	sm := &v1alpha1.ScheduledMachine{}
-	if err := r.Latest.Get(ctx, request.NamespacedName, sm); err != nil {
-		return ctrl.Result{}, client.IgnoreNotFound(err)
+	switch err := r.Latest.Get(ctx, request.NamespacedName, sm); {
+	case apierrors.IsNotFound(err):
+		r.forgetFailure(request.NamespacedName)
+		return ctrl.Result{}, nil
+	case err != nil:
+		failed := r.failures.of(request.NamespacedName).with(err, r.Now())
+		r.recordFailure(request.NamespacedName, failed, failed.persists())
+		return ctrl.Result{}, err
 	}
 	return r.Reconcile(ctx, sm)
 }
@@ -159,12 +166,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 
 func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachine) (ctrl.Result, error) {
 	if capi.MovedAway(sm) {
+		r.forgetFailure(key(sm))
 		return ctrl.Result{}, nil // clusterctl removes the finalizer
 	}
 	if sm.DeletionTimestamp == nil && !controllerutil.ContainsFinalizer(sm, v1alpha1.Finalizer) {
 		return r.claim(ctx, sm)
 	}
 	if sm.Status.RemovalUnderWay() != nil {
+		r.forgetFailure(key(sm))
 		return ctrl.Result{}, nil // package emergency writes this status until the removal is complete
 	}
 	s, table := newScope(sm, r.Now()), r.lifecycle()
@@ -173,11 +182,11 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	s.run(ctx, table[s.state()].steps)
 	r.leaveJoinQueue(s)
 	s.run(ctx, r.upkeep())
-	s.updateStatus(table[s.state()]) // a step may have changed the state
+	err := r.conclude(ctx, s, table[s.state()]) // a step may have changed the state
 	if retry(s.fault) {
-		return ctrl.Result{}, errors.Join(s.fault, r.save(ctx, s))
+		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: s.requeueAfter(), Priority: new(queueing.PriorityOf(sm))}, errors.Join(s.taintErr, r.save(ctx, s))
+	return ctrl.Result{RequeueAfter: s.requeueAfter(), Priority: new(queueing.PriorityOf(sm))}, err
 }
 
 // claim adds the finalizer. The watch event of that write triggers the next reconcile.
@@ -186,12 +195,15 @@ func (r *Reconciler) claim(ctx context.Context, sm *v1alpha1.ScheduledMachine) (
 	claimed := sm.DeepCopy()
 	controllerutil.AddFinalizer(claimed, v1alpha1.Finalizer)
 	err := r.Client.Patch(ctx, claimed, client.MergeFromWithOptions(sm, client.MergeFromWithOptimisticLock{}))
-	if !refused(err) {
+	if err == nil || apierrors.IsConflict(err) {
 		return ctrl.Result{}, err
 	}
-	s.fault = &Fault{Reason: v1alpha1.ReasonRefused, Message: "adding the finalizer: " + err.Error()}
-	s.updateStatus(r.lifecycle()[stalled])
-	return ctrl.Result{RequeueAfter: faultRetryInterval}, r.save(ctx, s)
+	s.fault = fmt.Errorf("adding the finalizer: %w", err)
+	if !refused(err) {
+		return ctrl.Result{}, r.conclude(ctx, s, row{})
+	}
+	s.fault = &Fault{Reason: v1alpha1.ReasonRefused, Message: s.fault.Error()}
+	return ctrl.Result{RequeueAfter: faultRetryInterval}, r.conclude(ctx, s, r.lifecycle()[stalled])
 }
 
 func key(sm *v1alpha1.ScheduledMachine) types.NamespacedName { return client.ObjectKeyFromObject(sm) }
@@ -224,5 +236,6 @@ func nodeMatters(old, node *childcluster.Node) bool {
 	}
 	unmounted := old.UsesVolumes() && !node.UsesVolumes() // awaitVolumes waits for that
 	return old.UID != node.UID || old.Ready != node.Ready || old.ProviderID != node.ProviderID ||
-		old.Silent != node.Silent || !old.SameTaints(node) || old.Unclaimed != node.Unclaimed || unmounted
+		old.Silent != node.Silent || !old.SameTaints(node) || old.Unclaimed != node.Unclaimed || unmounted ||
+		old.Obstacle() != node.Obstacle()
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -75,9 +74,7 @@ func joinSpecChanged(s *scope) bool {
 // With useSystemHostname its name is unknown, so that is assumed of every host that is set up.
 func mayHaveNode(ctx context.Context, s *scope) bool {
 	if k0smotron.KeepsHostname(s.sm, s.machine) {
-		provisioned, _ := capi.InfrastructureReady(s.machine)
-		id, _, _ := unstructured.NestedString(s.machine.Object, "spec", "providerID")
-		return provisioned || id != ""
+		return isSetUp(s.machine)
 	}
 	node, err := s.child.Node(ctx, s.machine.GetName())
 	return node != nil || err != nil

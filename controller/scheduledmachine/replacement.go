@@ -87,14 +87,6 @@ func isCorrected(sm *v1alpha1.ScheduledMachine, replacement *metav1.Condition) b
 	return replacement.ObservedGeneration != sm.Generation || optedOut
 }
 
-// awaitBackoff delays the Machine that follows a broken one.
-func awaitBackoff(_ context.Context, s *scope) (wait, error) {
-	if c := s.condition(v1alpha1.ConditionReplacement); c.reason == v1alpha1.ReasonBackingOff {
-		return wait{message: c.message}, nil
-	}
-	return wait{}, nil
-}
-
 // recordCreation corrects status.lastScheduledTime after a lost status update, a restore or a move.
 func recordCreation(_ context.Context, s *scope) (wait, error) {
 	if s.machine == nil {

@@ -45,5 +45,5 @@ func (r *Reconciler) takeOutOfService(ctx context.Context, s *scope) error {
 	if err := r.cordon(ctx, s); err != nil {
 		return err
 	}
-	return drain.TakeOutOfService(ctx, s.child, s.node, s.host.Off)
+	return ofChild(drain.TakeOutOfService(ctx, s.child, s.node, s.host.Off))
 }

@@ -37,7 +37,7 @@ const (
 	// silent: the kubelet has not reported for repair.SilenceTimeout, or not since the Node was taken out of
 	// service.
 	silent state = "Silent"
-	// leaving: the machine is no longer due or is being replaced, or its Cluster is being deleted.
+	// leaving: the machine is no longer due, is being replaced or may not join, or its Cluster is being deleted.
 	leaving state = "Leaving"
 	// deleting: the Machine is being deleted.
 	deleting state = "Deleting"
@@ -55,6 +55,8 @@ const stalled state = "Stalled"
 type facts struct {
 	// Of the ScheduledMachine:
 	deleted, killSwitch, heldOut, disabled, open, fault, replacing bool
+	// withdrawn reports whether a ban on joining removes the Machine.
+	withdrawn bool
 	// Of its Cluster and Machine:
 	clusterDeleted, machine, machineDeleted, joined bool
 	// Of its Node:
@@ -64,7 +66,7 @@ type facts struct {
 
 // decide returns the state. The first case that applies wins.
 func decide(f facts) state {
-	wanted := f.due() && !f.clusterDeleted && !f.replacing
+	wanted := f.due() && !f.clusterDeleted && !f.replacing && !f.withdrawn
 	switch {
 	case !f.machine:
 		return decideWithoutMachine(f)

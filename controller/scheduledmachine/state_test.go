@@ -40,6 +40,7 @@ func TestDecide(t *testing.T) {
 		"the schedule closes":              {facts{machine: true, joined: true, ready: true}, leaving},
 		"it closes on a silent Node":       {facts{machine: true, joined: true, kubeletSilentFor: time.Hour}, leaving},
 		"broken":                           {facts{open: true, machine: true, replacing: true}, leaving},
+		"it may not join":                  {facts{open: true, machine: true, withdrawn: true}, leaving},
 		"the Cluster is deleted":           {facts{open: true, machine: true, clusterDeleted: true}, leaving},
 		"a restore brings a held Machine":  {facts{open: true, machine: true, heldOut: true}, leaving},
 		"an invalid schedule":              {facts{machine: true, fault: true}, stalled},

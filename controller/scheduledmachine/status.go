@@ -10,7 +10,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -38,6 +37,7 @@ func (r *Reconciler) save(ctx context.Context, s *scope) error {
 		events.Phase(r.Events, s.sm, s.before.Status.Phase)
 	}
 	events.Faults(r.Events, s.sm, s.before.Status.Conditions)
+	events.Blocked(r.Events, s.sm, s.before.Status.Conditions, s.now)
 	events.Hold(r.Events, s.sm, s.before.Status.Reclaim)
 	r.Metrics.Return(s.before.Status.Reclaim, s.sm.Status.Reclaim)
 	return nil
@@ -63,7 +63,7 @@ func (r *Reconciler) store(ctx context.Context, s *scope) error {
 // its steps. A Fault has the phase Error in every state.
 func (s *scope) updateStatus(current row) {
 	if retry(s.fault) {
-		s.reportAPIError(s.fault)
+		s.withdrawReady()
 		return // after an API error the facts are incomplete
 	}
 	status := &s.sm.Status
@@ -85,18 +85,7 @@ func (s *scope) updateStatus(current row) {
 		status.Ready = status.Phase == v1alpha1.PhaseActive
 	}
 	s.setConditions(current, message)
-	status.Message = cmp.Or(short(message), s.condition(v1alpha1.ConditionReady).message)
-}
-
-// reportAPIError shows an API error in the message while there is no Machine, because no condition
-// reports it then. Conflicts are ignored.
-func (s *scope) reportAPIError(err error) {
-	status := &s.sm.Status
-	if apierrors.IsConflict(err) || apierrors.ReasonForError(err) == metav1.StatusReasonUnknown || s.machine != nil {
-		return
-	}
-	status.Phase = cmp.Or(status.Phase, v1alpha1.PhasePending)
-	status.Message = short("Retrying: " + err.Error())
+	status.Message = s.withWakeSuspension(cmp.Or(short(message), s.condition(v1alpha1.ConditionReady).message))
 }
 
 // setRefs sets the references to the Machine, bootstrap and infrastructure objects.

@@ -15,17 +15,6 @@ import (
 // creatingMessage is the message while nothing delays the Machine.
 const creatingMessage = "Creating the Machine"
 
-// awaitCluster waits for the Cluster, without which Cluster API could not delete a Machine.
-func awaitCluster(_ context.Context, s *scope) (wait, error) {
-	switch name := s.sm.Spec.ClusterName; {
-	case s.cluster == nil:
-		return wait{message: "Cluster " + name + " does not exist; the Machine is created when it does"}, nil
-	case s.clusterDeleted():
-		return wait{message: "Cluster " + name + " is being deleted; no Machine is created for it"}, nil
-	}
-	return wait{}, nil
-}
-
 // awaitTurn keeps a machine waiting that is in the join queue already. It needs no request and no
 // probe, because hundreds may wait.
 func (r *Reconciler) awaitTurn(_ context.Context, s *scope) (wait, error) {

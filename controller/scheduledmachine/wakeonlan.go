@@ -43,7 +43,7 @@ func (r *Reconciler) wakeHost(ctx context.Context, s *scope) (wait, error) {
 func (r *Reconciler) decideWake(ctx context.Context, s *scope) (_ waking.Decision, err error) {
 	// Hundreds may wait in the join queue, and each has just answered.
 	queued, counted := r.Joins.state(key(s.sm))
-	if wantsHost(s) && !s.kubeletReports() && !queued && !counted {
+	if s.wantsHost() && !s.kubeletReports() && !queued && !counted {
 		if _, err := r.probeHost(ctx, s); err != nil {
 			return waking.Decision{}, err
 		}
@@ -63,17 +63,13 @@ func (r *Reconciler) decideWake(ctx context.Context, s *scope) (_ waking.Decisio
 	return waking.Decide(f, record, s.now), nil
 }
 
-// wantsHost reports whether the machine would be lent if its host were on.
-func wantsHost(s *scope) bool {
-	backsOff := s.condition(v1alpha1.ConditionReplacement).reason == v1alpha1.ReasonBackingOff
-	cannotJoin := s.machine == nil && (s.state() == stalled || backsOff)
-	return s.facts().due() && s.cluster != nil && !s.clusterDeleted() && !s.paused() && !cannotJoin
-}
-
 func wakeFacts(s *scope) waking.Facts {
 	f := waking.Facts{
-		Due: wantsHost(s), SpecChanged: s.before.Status.ObservedGeneration != s.sm.Generation,
+		Due: s.wantsHost(), SpecChanged: s.before.Status.ObservedGeneration != s.sm.Generation,
 		Answers: s.host.Answers || s.kubeletReports(), Silent: s.host.Waiting != "" && !s.kubeletReports(),
+	}
+	if suspension := s.sm.Status.WakeSuspension(); suspension != "" {
+		f.Resumed = s.sm.Annotations[v1alpha1.ReleaseAnnotation] == suspension
 	}
 	if s.machine != nil {
 		provisioned, _ := capi.InfrastructureReady(s.machine)
@@ -141,14 +137,28 @@ func setWakeRecord(s *scope, record waking.Record) {
 	if s.sm.Status.Wake = nil; stored != (v1alpha1.WakeStatus{}) {
 		s.sm.Status.Wake = &stored
 	}
-	var failure string
+	var failure, suspension string
+	if record.Kept {
+		suspension = fmt.Sprintf("The host is not woken, because it has refused to join for /etc/5spot/keep. "+
+			"When its owner has deleted that file: kubectl fivespot return %s -n %s", s.sm.Name, s.sm.Namespace)
+	}
 	if record.Failed {
 		failure = wakeFailedMessage(s.sm.Spec.WakeOnLAN)
 	}
 	s.setWhileTrue(v1alpha1.ConditionWakeFailed, record.Failed, v1alpha1.ReasonHostStaysSilent, failure)
-	s.setWhileTrue(v1alpha1.ConditionWakeSuspended, record.Kept, v1alpha1.ReasonKeptByOwner,
-		"The host has refused to join because of /etc/5spot/keep, and is not woken until it has joined again. "+
-			"For that, its owner deletes the file and leaves the host on while the schedule is open")
+	s.setWhileTrue(v1alpha1.ConditionWakeSuspended, record.Kept, v1alpha1.ReasonKeptByOwner, suspension)
+}
+
+// withWakeSuspension adds to status.message why a host is left asleep, now or when the schedule opens.
+func (s *scope) withWakeSuspension(message string) string {
+	switch suspension, phase := s.condition(v1alpha1.ConditionWakeSuspended).message, s.sm.Status.Phase; {
+	case suspension == "":
+	case phase == v1alpha1.PhaseInactive:
+		return message + ". " + suspension
+	case phase == v1alpha1.PhasePending && s.condition(v1alpha1.ConditionHostAway).message != "":
+		return suspension
+	}
+	return message
 }
 
 func wakeFailedMessage(spec *v1alpha1.WakeOnLAN) string {

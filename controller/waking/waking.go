@@ -49,6 +49,8 @@ type Facts struct {
 	Refusal Refusal
 	// Joined reports whether the host has accepted the join of its present Machine.
 	Joined bool
+	// Resumed reports whether a user has ended the refusal that has Record.Kept.
+	Resumed bool
 	// HeldElsewhere reports whether another ScheduledMachine keeps the host for its owner.
 	HeldElsewhere bool
 	// QueueFull reports whether the host would wait so long for its join that it could fall asleep.
@@ -61,7 +63,7 @@ type Record struct {
 	NextAt time.Time
 	// Attempts counts the attempts since the host last answered, and Woken those that it has answered.
 	Attempts, Woken int32
-	// Refused reports whether a refusal has ended the waking. With Kept, only a join ends the refusal.
+	// Refused reports whether a refusal has ended the waking. With Kept, time does not end it.
 	Refused, Kept bool
 	// Failed reports whether the host has not answered failedAttempts attempts.
 	Failed bool
@@ -106,7 +108,7 @@ func (r Record) expire(f Facts, now time.Time) Record {
 	switch {
 	case r.Refused && f.Joined:
 		r = Record{Woken: r.Woken}
-	case r.Refused && passed:
+	case r.Refused && passed, r.Kept && f.Resumed:
 		r = Record{}
 	case !f.Due && passed:
 		r.NextAt = time.Time{}

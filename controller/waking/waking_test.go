@@ -74,6 +74,8 @@ func rules() map[string][]story {
 			{facts: facts{0: kept, 5: off, 12 * hour: closed, 24 * hour: edited, 24*hour + 1: off}},
 			{facts: facts{0: off, 11: busy, 15: kept, 20: busy, 30: off}, want: []int{10}},
 			{facts: facts{0: kept, 5: lent(5), 20: off, 31: on}, want: []int{30}},
+			{facts: facts{0: kept, 5: off, hour: {Due: true, Silent: true, Resumed: true}, 71: lent(71)}, want: []int{70}},
+			{facts: facts{0: kept, 5: off, hour: {Resumed: true}, 2 * hour: off, 131: kept, 150: off}, want: []int{130}},
 		},
 		"another ScheduledMachine with its SSH or MAC address is held out or has WakeSuspended": {
 			{facts: facts{0: {Due: true, Silent: true, HeldElsewhere: true}, 20 * hour: off, 20*hour + 1: on}, want: []int{20 * hour}},

@@ -183,10 +183,11 @@ spec:
                 description: |-
                   hostIsolation is what the cluster cannot reach on the host. Mounts (default): it has a mount
                   namespace of its own, if the host supports that. Files: it also sees no home directories,
-                  sessions and removable disks, and leaves half of the free disk space. Full: pods on kube-router's
-                  network also do not reach the owner's VPN, containers, virtual machines and servers. None: it
-                  shares the mounts of the host. A host that cannot provide Files or Full refuses to join. It
-                  applies from the next join of a host that k0smotron reaches over SSH.
+                  sessions and removable disks, and leaves half of the free disk space. Full: the host's pods
+                  also do not reach its VPN, containers, virtual machines and servers. That holds only for pods on
+                  kube-router's bridge, and pods of other hosts still reach a server that listens on the LAN.
+                  None: it shares the mounts of the host. A host that cannot provide Files or Full refuses to
+                  join. It applies from the next join of a host that k0smotron reaches over SSH.
                 enum:
                 - None
                 - Mounts
@@ -1178,8 +1179,9 @@ spec:
                 properties:
                   alone:
                     description: |-
-                      alone is true if another machine of the cluster began to work before that, and after the previous
-                      failure. Otherwise the next such machine ends the backoff.
+                      alone is true if the cause seems to be this host, because other machines began to work while it
+                      failed. It then waits for its whole backoff. If false, the backoff ends early when another
+                      machine of the cluster begins to work.
                     type: boolean
                   attempts:
                     description: attempts is their number. The backoff between two
@@ -1339,7 +1341,7 @@ spec:
                   refused:
                     description: |-
                       refused is true if the host is not woken because it has refused to join: until nextAt or, without
-                      that, until it has joined again.
+                      that, until it has joined again or `kubectl fivespot return` resumes the waking.
                     type: boolean
                   woken:
                     description: |-
@@ -1522,10 +1524,11 @@ spec:
                 description: |-
                   hostIsolation is what the cluster cannot reach on the host. Mounts (default): it has a mount
                   namespace of its own, if the host supports that. Files: it also sees no home directories,
-                  sessions and removable disks, and leaves half of the free disk space. Full: pods on kube-router's
-                  network also do not reach the owner's VPN, containers, virtual machines and servers. None: it
-                  shares the mounts of the host. A host that cannot provide Files or Full refuses to join. It
-                  applies from the next join of a host that k0smotron reaches over SSH.
+                  sessions and removable disks, and leaves half of the free disk space. Full: the host's pods
+                  also do not reach its VPN, containers, virtual machines and servers. That holds only for pods on
+                  kube-router's bridge, and pods of other hosts still reach a server that listens on the LAN.
+                  None: it shares the mounts of the host. A host that cannot provide Files or Full refuses to
+                  join. It applies from the next join of a host that k0smotron reaches over SSH.
                 enum:
                 - None
                 - Mounts
@@ -2517,8 +2520,9 @@ spec:
                 properties:
                   alone:
                     description: |-
-                      alone is true if another machine of the cluster began to work before that, and after the previous
-                      failure. Otherwise the next such machine ends the backoff.
+                      alone is true if the cause seems to be this host, because other machines began to work while it
+                      failed. It then waits for its whole backoff. If false, the backoff ends early when another
+                      machine of the cluster begins to work.
                     type: boolean
                   attempts:
                     description: attempts is their number. The backoff between two
@@ -2678,7 +2682,7 @@ spec:
                   refused:
                     description: |-
                       refused is true if the host is not woken because it has refused to join: until nextAt or, without
-                      that, until it has joined again.
+                      that, until it has joined again or `kubectl fivespot return` resumes the waking.
                     type: boolean
                   woken:
                     description: |-

@@ -56,6 +56,22 @@ spec:
             summary: "{{ $value }} machines were replaced and do not work yet"
             description: "Condition Replacement of their ScheduledMachines has the cause and the time of the next attempt."
             runbook_url: docs/on-call.md#fivespotmachinereplaced
+        - alert: FiveSpotAPIError
+          expr: max by (cluster, namespace) (fivespot_failing_machines) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "The 5-Spot controller's requests for {{ $value }} machines keep failing"
+            description: "They do not follow their schedules. Their condition Ready or the event APIError has the API server's answer; check the admission webhooks first."
+            runbook_url: docs/on-call.md#fivespotapierror
+        - alert: FiveSpotMachineBlocked
+          expr: max by (cluster, namespace, reason) (fivespot_blocked_machines{reason!="APIError"}) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $value }} machines take no pods: {{ $labels.reason }}"
+            description: "Condition Ready of their ScheduledMachines has the cause and the next step."
+            runbook_url: docs/on-call.md#fivespotmachineblocked
         - alert: FiveSpotScheduleUnresolved
           expr: max by (cluster, namespace) (fivespot_unresolved_schedules) > 0
           for: 5m

@@ -130,7 +130,7 @@ func TestWake_KeepEndsWakingUntilTheHostHasJoined(t *testing.T) {
 	withDesk(t, func(t *testing.T, d desk) {
 		d.Break(sim.KeepFile)
 		d.w.Add(d.Name, sim.WakeOnLAN, openAtNight)
-		d.awaitCondition("WakeSuspended=True/KeptByOwner", "leaves the host on")
+		d.awaitCondition("WakeSuspended=True/KeptByOwner", "kubectl fivespot return ws-1 -n team-a")
 		d.PowerOff()
 		d.w.KillLeader()
 		d.w.Pass(49 * time.Hour)
@@ -142,6 +142,36 @@ func TestWake_KeepEndsWakingUntilTheHostHasJoined(t *testing.T) {
 		d.awaitCondition("WakeSuspended=/", "")
 		d.PowerOff()
 		d.w.Await("the host is woken", 12*time.Minute, d.On)
+	})
+}
+
+func TestWake_ReturnResumesWakingOnce(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		resume := func() {
+			d.annotate(d.SM(), v1alpha1.ReleaseAnnotation, fmt.Sprintf("%q", d.SM().Status.WakeSuspension()))
+		}
+		d.Break(sim.KeepFile)
+		d.w.Add(d.Name, sim.WakeOnLAN, openAtNight)
+		d.awaitCondition("WakeSuspended=True/KeptByOwner", "")
+		d.PowerOff()
+		d.w.Pass(10 * time.Minute)
+		require.Regexp(t, "^The host is not woken.*/etc/5spot/keep.*fivespot return", d.SM().Status.Message)
+
+		resume()
+		d.w.Await("the host is woken", 12*time.Minute, d.On)
+		d.w.Pass(2 * time.Hour)
+		require.Nil(t, d.Node(), "the file still exists")
+		d.PowerOff()
+		d.w.Always("the release does not end the next suspension", 11*time.Hour, func() bool { return !d.On() })
+
+		d.PowerOn() // in the morning
+		d.Repair(sim.KeepFile)
+		d.AwaitPhase(v1alpha1.PhaseInactive, 5*time.Minute)
+		require.Regexp(t, "^Out of schedule.*not woken", d.SM().Status.Message)
+		resume()
+		d.awaitCondition("WakeSuspended=/", "")
+		d.PowerOff()
+		d.AwaitLent(12 * time.Hour)
 	})
 }
 

@@ -86,6 +86,7 @@ type Host struct {
 	request         *request
 	joins, reclaims int
 	beside, outside alarm
+	green           green
 }
 
 // Host returns a host. If there is none of that name, it adds one that has been on for a day.

@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -98,4 +99,16 @@ func TestPlantedFault_RequestIsNotHandled(t *testing.T) {
 	found := violated(t, func(r *emergency.Reconciler, _ *scheduledmachine.Reconciler) { r.Suspended = true })
 	require.Contains(t, found, sim.RuleNodeGone)
 	require.Contains(t, found, sim.RuleOneEvent)
+}
+
+func TestPlantedFault_StatusIsNoLongerWritten(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		w.Allow(sim.RuleGreen)
+		h := w.Add("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"20-6"} })
+		h.AwaitPhase(v1alpha1.PhaseInactive, time.Minute)
+		w.Intercept(func(sim.Request) sim.Answer { return sim.Answer{Refuse: errors.New("connection refused")} })
+		w.Pass(70 * time.Minute)
+		require.Len(t, w.Violations(), 1)
+		require.Equal(t, sim.RuleGreen, w.Violations()[0].Rule)
+	})
 }

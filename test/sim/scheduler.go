@@ -78,7 +78,7 @@ func outOfService(node *corev1.Node) bool {
 // schedulable reports whether a Node takes pods. They tolerate the taints of users, and not those of
 // Kubernetes or the product.
 func schedulable(node *corev1.Node) bool {
-	return readyOf(node) == corev1.ConditionTrue && !node.Spec.Unschedulable && !slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool {
+	return readyOf(node) == corev1.ConditionTrue && !node.Spec.Unschedulable && !underPressure(node) && !slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool {
 		return t.Effect != corev1.TaintEffectPreferNoSchedule && (strings.HasPrefix(t.Key, "node.kubernetes.io/") || strings.HasPrefix(t.Key, v1alpha1.GroupVersion.Group))
 	})
 }

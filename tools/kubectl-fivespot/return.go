@@ -42,7 +42,8 @@ func (p *plugin) returnCommand() *cobra.Command {
 		Short: "Return machines to their schedules after a reclaim",
 		Long: `Return reclaimed machines to their schedules, regardless of spec.afterReclaim.
 A machine joins its cluster when its schedule is open and no program of its
-killIfCommands runs.`,
+killIfCommands runs. For a machine that is given by name, also resume the
+waking that /etc/5spot/keep has ended.`,
 		Example: `  kubectl fivespot return ws-1
   kubectl fivespot return -A --program java   # "java" was in killIfCommands by mistake`,
 		ValidArgsFunction: completeWith(p.machineNames),
@@ -87,7 +88,7 @@ func (p *plugin) returnMachines(ctx context.Context, s selection) error {
 		return p.print(results, m.writeEmpty)
 	}
 	for i := range selected {
-		done, err := p.release(ctx, m, &selected[i])
+		done, err := p.returnMachine(ctx, m, &selected[i], len(s.names) > 0)
 		if err != nil {
 			errs = append(errs, err)
 			continue
@@ -139,6 +140,26 @@ func (s selection) filter(ctx context.Context, m machines) ([]v1alpha1.Scheduled
 		return nil, fmt.Errorf("no ScheduledMachine in %s is held out because of %q", m.place(), s.program)
 	}
 	return found, nil
+}
+
+// returnMachine ends a hold, or else a suspension of the waking. That needs the machine's name:
+// otherwise a script with --all would wake each night the hosts that their owners keep.
+func (p *plugin) returnMachine(ctx context.Context, m machines, sm *v1alpha1.ScheduledMachine, named bool) (result, error) {
+	suspension := sm.Status.WakeSuspension()
+	if suspension == "" || sm.Status.Reclaim.Holds() {
+		return p.release(ctx, m, sm)
+	}
+	done := result{Namespace: sm.Namespace, Name: sm.Name}
+	if !named {
+		done.Message = "unchanged, because " + reclaim.KeepPath + " has ended its waking; to resume that, return it by name"
+		return done, nil
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.ReleaseAnnotation, suspension)
+	if err := m.Patch(ctx, sm, client.RawPatch(types.MergePatchType, patch)); err != nil {
+		return done, m.explain(err)
+	}
+	done.Returned, done.Message = true, "returned; is woken again, and joins unless "+reclaim.KeepPath+" still exists"
+	return done, nil
 }
 
 // release ends the hold that sm shows. The patch requires the object that was read, so a later

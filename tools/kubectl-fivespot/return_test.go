@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -137,4 +138,25 @@ func TestReturn_ContinuesAfterError(t *testing.T) {
 	require.ErrorContains(t, err, `cannot patch; you need the ClusterRole 5spot-scheduledmachine-edit in that namespace`)
 	require.Contains(t, out, "ws-2   returned")
 	require.NotContains(t, out, "ws-1")
+}
+
+func TestReturn_ResumesWakingOnlyByName(t *testing.T) {
+	api := newAPI(machine("ws-1", func(sm *v1alpha1.ScheduledMachine) {
+		sm.Status.Conditions = []metav1.Condition{{
+			Type: v1alpha1.ConditionWakeSuspended, Status: metav1.ConditionTrue, Message: "The host is not woken", LastTransitionTime: metav1.NewTime(noon),
+		}}
+	}))
+	out, err := run(t, api, "status")
+	require.NoError(t, err)
+	require.Regexp(t, `NOT WOKEN\nteam-a +ws-1 +The host is not woken`, out)
+
+	out, err = run(t, api, "return", "--all")
+	require.NoError(t, err)
+	require.Contains(t, out, "return it by name")
+	require.Empty(t, stored(t, api, "ws-1").Annotations)
+
+	out, err = run(t, api, "return", "ws-1")
+	require.NoError(t, err)
+	require.Contains(t, out, "returned; is woken again")
+	require.Equal(t, noon.UTC().Format(time.RFC3339), stored(t, api, "ws-1").Annotations[v1alpha1.ReleaseAnnotation])
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -13,16 +14,20 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/meta"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
+	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // statusResult is what `status` shows.
 type statusResult struct {
 	Phases map[v1alpha1.Phase]int `json:"phases"`
 	Left   []removedMachine       `json:"left"`
-	// Errors are the machines in the phase Error.
+	// Errors are the machines in the phase Error, and others that need an administrator.
 	Errors []note `json:"errors"`
+	// NotWoken are the machines with the condition WakeSuspended.
+	NotWoken []note `json:"notWoken,omitempty"`
 }
 
 // removedMachine is a machine that was removed without drain.
@@ -43,7 +48,8 @@ func (p *plugin) statusCommand() *cobra.Command {
 		Short: "Show phases, errors, and the machines that left today",
 		Long: `Count the machines by phase. Then show those that were removed without drain
 today, or earlier and are still out: when each left, why, and when it returns.
-Then show those in the phase Error. -o wide also lists every machine.`,
+Then show those with an error, and those that /etc/5spot/keep keeps from being
+woken. -o wide also lists every machine.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return p.status(cmd.Context()) },
 	})
@@ -84,8 +90,11 @@ func newStatusResult(machines []v1alpha1.ScheduledMachine, now time.Time) status
 	for i := range machines {
 		sm := &machines[i]
 		found.Phases[cmp.Or(sm.Status.Phase, v1alpha1.PhasePending)]++
-		if sm.Status.Phase == v1alpha1.PhaseError {
+		if sm.Status.Phase == v1alpha1.PhaseError || status.Blocked(&sm.Status, now) != nil {
 			found.Errors = append(found.Errors, errorOf(sm))
+		}
+		if c := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionWakeSuspended); c != nil {
+			found.NotWoken = append(found.NotWoken, note{sm.Namespace, sm.Name, c.Message, "refused because of " + reclaim.KeepPath})
 		}
 		last := lastRemoval(&sm.Status)
 		if last == nil || last.ObservedAt.Time.Before(midnight) && !sm.Status.Reclaim.Holds() && !sm.Spec.KillSwitch {
@@ -115,11 +124,15 @@ func (f statusResult) write(to io.Writer, s screen) error {
 	if err := table(to, phases); err != nil {
 		return err
 	}
-	if err := f.writeLeft(to, s); err != nil || len(f.Errors) == 0 {
-		return err
+	return errors.Join(f.writeLeft(to, s), writeSection(to, s, "ERROR", f.Errors), writeSection(to, s, "NOT WOKEN", f.NotWoken))
+}
+
+func writeSection(to io.Writer, s screen, heading string, notes []note) error {
+	if len(notes) == 0 {
+		return nil
 	}
 	fmt.Fprintln(to)
-	return s.notes(to, "ERROR", f.Errors)
+	return s.notes(to, heading, notes)
 }
 
 func (f statusResult) writeLeft(to io.Writer, s screen) error {

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
@@ -27,7 +30,33 @@ func sharedCauses() []incident {
 		incident{name: "a webhook that runs only on lent Nodes blocks the installer (simulated as a missing image)", early: true}.with(sim.NoAgentImage),
 		{name: "DHCP gives each host the address of another, and the specs are corrected", strike: rotateAddresses},
 		deletedSchedule(),
+		webhookDown(),
+		{name: "the disks fill up while pods run", each: diskPressure(true), repair: diskPressure(false)},
 	}
+}
+
+func webhookDown() incident {
+	var stop func()
+	strike := func(_ *testing.T, w *sim.World, hosts []*sim.Host) {
+		for _, h := range hosts {
+			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"20-18"} })
+		}
+		stop = w.Intercept(func(r sim.Request) sim.Answer {
+			if r.String() == "create K0sWorkerConfig" {
+				return sim.Answer{Refuse: apierrors.NewInternalError(errors.New("failed calling webhook"))}
+			}
+			return sim.Answer{}
+		})
+	}
+	return incident{name: "k0smotron's webhook is down when the schedule opens", early: true, strike: strike, restore: func(*sim.World) { stop() }}
+}
+
+func diskPressure(short bool) step {
+	return do(func(h *sim.Host) {
+		if h.Node() != nil {
+			h.SetPressure(corev1.NodeDiskPressure, short)
+		}
+	})
 }
 
 func loseRegistry(t *testing.T, w *sim.World, hosts []*sim.Host) {

@@ -66,6 +66,22 @@ tests:
         eval_time: 61m
         exp_samples: [{labels: '{namespace="a"}', value: 1}]
 
+  - name: an API error and a blocked machine have one alert each, unless they are short
+    interval: 1m
+    input_series:
+      - {series: 'fivespot_failing_machines{namespace="a",pod="a1"}', values: 40x20}
+      - {series: 'fivespot_failing_machines{namespace="a",pod="a2"}', values: 0x20}
+      - {series: 'fivespot_blocked_machines{namespace="a",reason="APIError"}', values: 40x20}
+      - {series: 'fivespot_blocked_machines{namespace="a",reason="DiskPressure"}', values: 1x20}
+      - {series: 'fivespot_failing_machines{namespace="b"}', values: 0x12 40x7}
+      - {series: 'fivespot_blocked_machines{namespace="b",reason="MemoryPressure"}', values: 0x5 1x14}
+    promql_expr_test:
+      - expr: count by (alertname, namespace, reason) (ALERTS{alertstate="firing",alertname!="FiveSpotNoLeader"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="FiveSpotAPIError",namespace="a"}', value: 1}
+          - {labels: '{alertname="FiveSpotMachineBlocked",namespace="a",reason="DiskPressure"}', value: 1}
+
   - name: each other alert fires
     interval: 15s
     input_series:

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,14 +17,19 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
 // agentDelay is how long an agent may take to report before that is an error.
 const agentDelay = 2 * time.Minute
+
+// statusDelay is how long the controller may take to notice that a schedule has opened.
+const statusDelay = 6 * time.Minute
 
 type machine = v1alpha1.ScheduledMachine
 
@@ -38,7 +44,7 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 	joined := c.joinedHosts(ctx)
 	report.add("isolation", every(func(sm *machine) []Finding { return append(isolation(sm), joined(sm)...) })...)
 	report.add("waking", every(waking)...)
-	report.add("machines", every(state)...)
+	report.add("machines", every(c.progress)...)
 	report.add("agents", every(c.agent)...)
 }
 
@@ -128,6 +134,8 @@ func (c *Checker) addresses() []Finding {
 func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 	const next = "switch the host on, or correct its address or the firewall"
 	switch address, _ := sshOf(sm); {
+	case sm.Status.WakeSuspension() != "":
+		return nil // the check "waking" has the cause
 	case meta.IsStatusConditionTrue(sm.Status.Conditions, v1alpha1.ConditionHostAway):
 		return warning("SSH does not answer the controller", next)
 	case address == "" || c.Probe == nil:
@@ -139,6 +147,10 @@ func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 }
 
 func waking(sm *machine) []Finding {
+	if sm.Status.WakeSuspension() != "" {
+		return warning("not woken, because the host has refused to join for "+reclaim.KeepPath,
+			"when its owner has deleted that file: kubectl fivespot return NAME")
+	}
 	address, _ := sshOf(sm)
 	host, _, _ := net.SplitHostPort(address)
 	if wake := sm.Spec.WakeOnLAN; wake == nil || !inventory.IsNoBroadcast(wake.Address, host) {
@@ -146,6 +158,32 @@ func waking(sm *machine) []Finding {
 	}
 	return warning("spec.wakeOnLAN.address is no broadcast address, so packets get lost once the host has slept for some minutes",
 		"set that of the host's subnet, for example 192.0.2.255")
+}
+
+// progress reports a machine that needs an administrator, and otherwise its state.
+func (c *Checker) progress(sm *machine) []Finding {
+	switch ready := status.Blocked(&sm.Status, c.Now); {
+	case ready != nil && ready.Reason == v1alpha1.ReasonAPIError:
+		return failure(printable(ready.Message), explained(ready.Reason))
+	case ready != nil && sm.Status.Phase != v1alpha1.PhaseError:
+		return failure("takes no pods: "+ready.Reason, explained(ready.Reason))
+	case missedOpening(sm, c.Now):
+		return failure("its schedule has opened, and the controller has not updated its status", "read the controller's log")
+	}
+	return state(sm)
+}
+
+// missedOpening reports whether a machine is only Ready because its status is outdated. The times of a
+// shared schedule are those of its provider, and may be overdue.
+func missedOpening(sm *machine, now time.Time) bool {
+	opens := sm.Status.NextActivation
+	waits := sm.Status.Phase == v1alpha1.PhaseInactive && !sm.Spec.Schedule.IsReference()
+	return waits && opens != nil && now.Sub(opens.Time) > statusDelay
+}
+
+// printable returns the text of a webhook or an API server on one line, without control characters.
+func printable(text string) string {
+	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
 }
 
 func state(sm *machine) []Finding {

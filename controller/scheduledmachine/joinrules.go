@@ -1,0 +1,75 @@
+package scheduledmachine
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+)
+
+// ban is why a machine that is due may not join now. The zero value means that it may.
+type ban struct {
+	// message becomes status.message.
+	message string
+	// keepsMachine is true if a Machine that has not joined must not be removed.
+	keepsMachine bool
+}
+
+// joinBan is the only answer to whether a machine that is due may join now. During a ban no Machine
+// is created, one that has not joined is removed, and the host is not woken. A machine that is lent
+// stays.
+//
+// A new rule is a case here, and the first that applies wins. It may read what the observation has put
+// in the scope, but not the state, which depends on it. A change of the ScheduledMachine, or of the
+// Cluster's spec or annotations, triggers a reconcile.
+func (s *scope) joinBan() ban {
+	cluster, replacement := s.sm.Spec.ClusterName, s.condition(v1alpha1.ConditionReplacement)
+	switch {
+	case s.cluster == nil: // Cluster API could not delete a Machine without it
+		return ban{message: "Cluster " + cluster + " does not exist; the Machine is created when it does", keepsMachine: true}
+	case s.clusterDeleted():
+		return ban{message: "Cluster " + cluster + " is being deleted; no Machine is created for it"}
+	case s.paused():
+		return ban{message: s.pausedMessage("no machine is created"), keepsMachine: true}
+	case s.machine == nil && s.fault != nil:
+		return ban{message: s.fault.Error()}
+	case s.machine == nil && replacement.reason == v1alpha1.ReasonBackingOff:
+		return ban{message: replacement.message}
+	}
+	return ban{}
+}
+
+// awaitPermission delays the creation of a Machine during a ban.
+func awaitPermission(_ context.Context, s *scope) (wait, error) {
+	return wait{message: s.joinBan().message}, nil
+}
+
+// joinWithdrawn reports whether a ban removes the Machine. Waiting would stop nothing, because k0smotron
+// retries a join by itself. The removal continues if the host joins in the meantime.
+func (s *scope) joinWithdrawn() bool {
+	if s.machine == nil {
+		return false
+	}
+	shutdown := s.sm.Status.Shutdown
+	if leaves := shutdown != nil && shutdown.MachineUID == s.machine.GetUID(); !leaves && isSetUp(s.machine) {
+		return false
+	}
+	b := s.joinBan()
+	return b.message != "" && !b.keepsMachine
+}
+
+// wantsHost reports whether the machine would be lent if its host were on.
+func (s *scope) wantsHost() bool { return s.facts().due() && s.joinBan() == ban{} }
+
+// isSetUp reports whether the provider has set up the host of a Machine. After a restore, only its spec
+// shows that.
+func isSetUp(machine *unstructured.Unstructured) bool {
+	if _, joined := capi.NodeRef(machine); joined {
+		return true
+	}
+	provisioned, _ := capi.InfrastructureReady(machine)
+	id, _, _ := unstructured.NestedString(machine.Object, "spec", "providerID")
+	return provisioned || id != ""
+}

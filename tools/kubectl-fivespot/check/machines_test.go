@@ -1,0 +1,39 @@
+package check
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestProgress_IsAnErrorOnlyIfAnAdministratorHasToAct(t *testing.T) {
+	c := &Checker{Now: time.Date(2026, 4, 20, 20, 0, 0, 0, time.UTC)}
+	notReady := func(reason string) string {
+		return `conditions: [{type: Ready, status: 'False', reason: ` + reason + `, message: "failed calling\n\ewebhook"}]`
+	}
+	const closed = "phase: Inactive, conditions: [{type: Ready, status: 'True'}], nextActivation: "
+	for status, want := range map[string]string{
+		notReady("APIError"):     "error failed calling webhook kubectl",
+		notReady("DiskPressure"): "error takes no pods: DiskPressure",
+		notReady("WaitingForBootstrap") + ", lastScheduledTime: '2026-04-20T19:00:00Z'": "error takes no pods: WaitingForBootstrap",
+		notReady("WaitingForBootstrap") + ", lastScheduledTime: '2026-04-20T19:59:00Z'": "warning not ready",
+		notReady("Refused") + ", phase: Error":                                          "error phase Error: Refused",
+		notReady("Pending"):                                                             "warning not ready",
+		notReady("HostRefuses"):                                                         "warning not ready",
+		notReady("NodeNotReady"):                                                        "warning not ready",
+		notReady("NodeCordoned"):                                                        "warning not ready",
+		closed + "'2026-04-20T19:00:00Z'":                                               "error its schedule has opened",
+		closed + "'2026-04-20T19:59:00Z'":                                               "ok ready",
+	} {
+		sm := fromYAML[machine](t, "status: {"+status+"}")
+		require.Contains(t, fmt.Sprint(c.progress(&sm)), want, status)
+	}
+}
+
+func TestWaking_NamesTheFileThatEndedIt(t *testing.T) {
+	sm := fromYAML[machine](t, "status: {conditions: [{type: WakeSuspended, status: 'True'}, {type: HostAway, status: 'True'}]}")
+	require.Regexp(t, "warning not woken.*/etc/5spot/keep.*kubectl fivespot return", fmt.Sprint(waking(&sm)))
+	require.Empty(t, (&Checker{}).host(t.Context(), &sm), "switching the host on is not the next step")
+}
