@@ -14,21 +14,25 @@ import (
 // would be created again at once, and mirror pods are not deleted through the API: both end with
 // the Node. The selectors in and narrow the list further.
 func PodsOnNode(ctx context.Context, connection *Connection, node string, and ...fields.Selector) ([]metav1.PartialObjectMetadata, error) {
-	return listPods(ctx, connection, node, "", and)
+	return listPods(ctx, connection.Client, connection.Do, node, "", and)
 }
 
 // CachedPodsOnNode is PodsOnNode from the API server's watch cache as it is, which may lack the
-// latest changes. A consistent list waits for that cache for up to 100 ms.
+// latest changes. A consistent list waits for that cache for up to 100 ms. It does not wait for a
+// slot, because the deletes of other Nodes' pods may hold all of them for seconds.
 func CachedPodsOnNode(ctx context.Context, connection *Connection, node string) ([]metav1.PartialObjectMetadata, error) {
-	return listPods(ctx, connection, node, "0", nil)
+	return listPods(ctx, connection.Client, connection.Urgent, node, "0", nil)
 }
 
-func listPods(ctx context.Context, connection *Connection, node, resourceVersion string, and []fields.Selector) ([]metav1.PartialObjectMetadata, error) {
+// lane is Connection.Do or Connection.Urgent.
+type lane func(context.Context, func(context.Context) error) error
+
+func listPods(ctx context.Context, c client.Reader, run lane, node, resourceVersion string, and []fields.Selector) ([]metav1.PartialObjectMetadata, error) {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("PodList"))
 	selector := fields.AndSelectors(append(and, fields.OneTermEqualSelector("spec.nodeName", node))...)
-	err := connection.Do(ctx, func(ctx context.Context) error {
-		return connection.Client.List(ctx, list, &client.ListOptions{FieldSelector: selector, Raw: &metav1.ListOptions{ResourceVersion: resourceVersion}})
+	err := run(ctx, func(ctx context.Context) error {
+		return c.List(ctx, list, &client.ListOptions{FieldSelector: selector, Raw: &metav1.ListOptions{ResourceVersion: resourceVersion}})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("listing the pods of Node %s: %w", node, err)

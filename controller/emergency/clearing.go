@@ -5,32 +5,34 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 const (
 	// markLimit is how long the Node's DELETE waits for the condition DisruptionTarget on its pods. A
 	// later condition still counts, because the guard kills the kubelet before it can report a failure.
 	markLimit = 75 * time.Millisecond
-	// A slow management cluster can delay the deletes of pods by headStartDelay for each removal that
-	// has not reached its deletes, and by headStartLimit in all.
+	// The deletes of pods can be delayed by headStartDelay for each removal that has not completed its
+	// deletes, and by headStartLimit in all.
 	headStartDelay = 250 * time.Millisecond
 	headStartLimit = 2 * time.Second
 )
 
 // startClearing cordons the Node, unless it is deleted, and marks and deletes its pods, even if the
-// cordon fails. It sets s.marked and s.cleared.
+// cordon fails. It sets s.marked, s.giveWay and s.cleared.
 //
 // If the host kills the pods, their deletes would only slow down those of Node and Machine, which
 // have it do so. They are then postponed until s.cleared is called. During concurrent removals the
 // cordon is postponed too, because it needs no write once the Node is deleted.
 func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 	if !s.onChild() {
-		s.cleared = func() error { return nil }
+		s.giveWay, s.cleared = func() {}, func() error { return nil }
 		return
 	}
 	removals := r.deleting.Load()
 	marking, endMarking := context.WithTimeout(ctx, markLimit)
-	headStart, endHeadStart := context.WithTimeout(ctx, min(time.Duration(removals)*headStartDelay, headStartLimit))
+	headStart, endHeadStart := r.beginHeadStart(ctx)
 	if s.recorded || s.node(ctx).UsesVolumes() || !r.hostKillsPods(ctx, s) {
 		endHeadStart()
 	}
@@ -48,17 +50,46 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 	group.Go(func() {
 		defer endMarking()
 		podErr = r.deletePods(ctx, s, nodeDeleted, func(marked <-chan struct{}) {
-			select {
-			case <-marked:
-				endMarking()
-			case <-marking.Done():
-			}
+			awaitEither(marked, marking.Done())
+			endMarking()
 			<-headStart.Done()
 		})
 	})
-	s.marked, s.cleared = marking.Done(), func() error {
+	leaveBurst, burstOver := r.bursts.join(childcluster.Key(s.sm))
+	s.marked = marking.Done()
+	s.giveWay = func() {
+		leaveBurst()
+		awaitEither(burstOver, headStart.Done())
+	}
+	s.cleared = func() error {
+		leaveBurst()
 		endHeadStart()
 		group.Wait()
 		return errors.Join(cordonErr, podErr)
+	}
+}
+
+// beginHeadStart returns a context that ends when the deletes of pods must no longer wait. Removals
+// that begin later extend it. Otherwise the pods of the first machines of a burst would delay the
+// Nodes of all others.
+func (r *Reconciler) beginHeadStart(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, end := context.WithCancel(ctx)
+	go func() {
+		defer end()
+		for waited := time.Duration(0); waited < min(time.Duration(r.deleting.Load())*headStartDelay, headStartLimit); waited += headStartDelay {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(headStartDelay):
+			}
+		}
+	}()
+	return ctx, end
+}
+
+func awaitEither(a, b <-chan struct{}) {
+	select {
+	case <-a:
+	case <-b:
 	}
 }

@@ -2,7 +2,6 @@ package emergency
 
 import (
 	"context"
-	"errors"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -23,20 +22,19 @@ const providerWorkers = 5
 // would stop the kubelet before it has killed them, so the pods first get up to PodKillWait to end.
 func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 	if s.steps.MachineDeletedAt != nil {
-		return s.cleared()
+		return nil
 	}
 	machine, err := r.recordedMachine(ctx, s)
 	if err != nil {
-		return errors.Join(err, s.cleared())
+		return err
 	}
-	if machine != nil && k0smotron.CleanUpKillsPods(machine) {
-		return errors.Join(r.deleteObjects(ctx, s, machine), s.cleared())
+	if machine == nil || !k0smotron.CleanUpKillsPods(machine) {
+		_ = s.cleared() // removeUrgently returns its error
+		if s.steps.PodsGoneAt == nil && s.onChild() && r.within(s.steps.ObservedAt, r.PodKillWait) {
+			return nil
+		}
 	}
-	podErr := s.cleared()
-	if s.steps.PodsGoneAt == nil && s.onChild() && r.within(s.steps.ObservedAt, r.PodKillWait) {
-		return podErr
-	}
-	return errors.Join(podErr, r.deleteObjects(ctx, s, machine))
+	return r.deleteObjects(ctx, s, machine)
 }
 
 // deleteObjects deletes the Machine and then its infrastructure object, because Cluster API takes

@@ -66,7 +66,8 @@ type Reconciler struct {
 	Instance string
 
 	memory memory
-	// deleting is the number of removals that have not reached their deletes yet. All others
+	bursts bursts
+	// deleting is the number of removals that have not completed their deletes. All others
 	// postpone their events and final status, because the API server is the bottleneck when many
 	// machines leave at once.
 	deleting atomic.Int32

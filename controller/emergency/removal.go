@@ -47,20 +47,29 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 }
 
 // removeUrgently is the part of a removal that the owner waits for. Cordon and pods depend on
-// no other step. Node and Machine wait for the removal record and, in special cases, for four steps that
-// make no request otherwise.
+// the success of no other step.
 func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duration, error) {
 	if !s.recorded {
 		r.deleting.Add(1)
 		defer r.deleting.Add(-1)
 	}
 	r.startClearing(ctx, s)
+	wait, err := r.deleteNodeAndMachine(ctx, s)
+	if wait == 0 && err == nil {
+		s.giveWay()
+	}
+	return wait, errors.Join(err, s.cleared())
+}
+
+// deleteNodeAndMachine waits for the removal record and, in special cases, for four steps that make no
+// request otherwise.
+func (r *Reconciler) deleteNodeAndMachine(ctx context.Context, s *scope) (time.Duration, error) {
 	if err := r.storeRecord(ctx, s); err != nil {
-		return 0, errors.Join(err, s.cleared())
+		return 0, err
 	}
 	if s.steps.NodeDeletedAt == nil && s.steps.MachineDeletedAt == nil {
 		if wait, err := await(ctx, s, r.awaitHost, r.awaitConnection, r.awaitVolumes, r.awaitKubelet); wait > 0 || err != nil {
-			return wait, errors.Join(err, s.cleared())
+			return wait, err
 		}
 	}
 	return 0, parallel(

@@ -34,6 +34,9 @@ type scope struct {
 	known *remembered
 	// marked is closed when the pods have the condition DisruptionTarget, or markLimit is over.
 	marked <-chan struct{}
+	// giveWay waits until the other removals in the child cluster have deleted their Nodes and
+	// Machines, or until the deletes of this Node's pods must no longer wait.
+	giveWay func()
 	// cleared waits until the Node is cordoned and its pods are deleted. After it has returned,
 	// podsAlive is the number of pods whose containers may still run.
 	cleared   func() error

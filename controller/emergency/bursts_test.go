@@ -1,0 +1,120 @@
+package emergency
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+)
+
+// neighbour adds a machine ws-2 whose Node requests its removal, too, and has no pods.
+func (f *fixture) neighbour(cluster string) types.NamespacedName {
+	f.t.Helper()
+	ctx := f.t.Context()
+	sm, node := f.sm.DeepCopy(), f.node.DeepCopy()
+	sm.Name, sm.UID, sm.ResourceVersion, sm.Spec.ClusterName = "ws-2", "", "", cluster
+	node.Name, node.UID, node.ResourceVersion = "ws-2", "", ""
+	require.NoError(f.t, f.management.Create(ctx, sm))
+	require.NoError(f.t, f.management.Create(ctx, capi.Machine(sm, capi.V1Beta2)))
+	require.NoError(f.t, f.child.Create(ctx, node))
+	return client.ObjectKeyFromObject(sm)
+}
+
+// slowRecords delays the status writes of ScheduledMachines by their names.
+type slowRecords struct {
+	client.Client
+	delays map[string]time.Duration
+}
+
+func (s slowRecords) Status() client.SubResourceWriter {
+	return slowStatus{s.Client.Status(), s.delays}
+}
+
+type slowStatus struct {
+	client.SubResourceWriter
+	delays map[string]time.Duration
+}
+
+func (s slowStatus) Patch(ctx context.Context, object client.Object, patch client.Patch, opts ...client.SubResourcePatchOption) error {
+	<-time.After(s.delays[object.GetName()])
+	return s.SubResourceWriter.Patch(ctx, object, patch, opts...)
+}
+
+// The second removal begins 10 ms after the first, whose pods are watched.
+func TestReclaim_PodDeletesGiveWayToTheNodesOfOtherOwners(t *testing.T) {
+	const later, ms = 10 * time.Millisecond, time.Millisecond
+	for name, c := range map[string]struct {
+		cluster string
+		// first and second are the durations of the two records.
+		first, second, want time.Duration
+	}{
+		"until the other Node is deleted":     {"child", 20 * ms, 100 * ms, later + 100*ms},
+		"not to a removal that is complete":   {"child", 100 * ms, 20 * ms, 100 * ms},
+		"not for longer than the head start":  {"child", 20 * ms, 5 * time.Second, 2 * headStartDelay},
+		"the later removal extends that":      {"child", 400 * ms, 400 * ms, later + 400*ms},
+		"not to a removal in another cluster": {"other", 20 * ms, 100 * ms, 20 * ms},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, began := newFixture(t), time.Now()
+				second := f.neighbour(c.cluster)
+				child, firstPodDelete := f.child.Writes(f.write), sync.OnceValue(time.Now)
+				f.children.Connect(childcluster.ClusterKey{Namespace: second.Namespace, Name: c.cluster}, f.child, child)
+				f.intercept = func(n int, run func() error) error {
+					if strings.Contains(f.writes[n], "Pod") {
+						firstPodDelete()
+					}
+					return run()
+				}
+				r := f.reconciler()
+				r.Client = slowRecords{r.Client, map[string]time.Duration{f.sm.Name: c.first, second.Name: c.second}}
+				var other sync.WaitGroup
+				other.Go(func() {
+					<-time.After(later)
+					_, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: second})
+					assert.NoError(t, err)
+				})
+				f.reconcile(r)
+				other.Wait()
+				require.Equal(t, 2, strings.Count(strings.Join(f.writes, ","), "delete Node"))
+				require.Zero(t, f.pods())
+				require.Equal(t, c.want, firstPodDelete().Sub(began))
+				require.Empty(t, r.bursts.of)
+			})
+		})
+	}
+}
+
+// The guard kills the pods when the Node is gone, so a Job's pod needs its condition before.
+func TestReclaim_MarksPodsBeforeTheNodeIsDeletedWhileOtherPodDeletesHoldAllSlots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, began := newFixture(t, func(f *fixture) { f.podFinalizers = []string{"example.org/job"} }), time.Now()
+		child, err := f.children.Get(childcluster.Key(f.sm))
+		require.NoError(t, err)
+		var others sync.WaitGroup
+		for range 110 {
+			others.Go(func() {
+				_ = child.Do(t.Context(), func(context.Context) error { <-time.After(time.Second); return nil })
+			})
+		}
+		synctest.Wait()
+		r := f.reconciler()
+		r.Now = time.Now
+		f.reconcile(r)
+		others.Wait()
+		require.Zero(t, r.memory.of(client.ObjectKeyFromObject(f.sm)).steps.NodeDeletedAt.Sub(began))
+		before, _, _ := strings.Cut(strings.Join(f.writes, ","), "delete Node")
+		require.Equal(t, 3, strings.Count(before, "patch Pod/status"), f.writes)
+	})
+}
