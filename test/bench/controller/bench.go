@@ -37,14 +37,17 @@ type bench struct {
 
 // start starts the clusters and the controller, with its default flags, including leader election. If
 // the controller ends, for example because it could not renew its Lease, the benchmark fails with the
-// end of its log.
-func start(parent report.Bench, hosts *stubk0smotron.Options) bench {
+// end of its log. Without a program, it is built.
+func start(parent report.Bench, program string, hosts *stubk0smotron.Options) bench {
 	env, err := testenv.Start(parent.Ctx, testenv.Options{Hosts: hosts})
 	parent.OK(err)
 	parent.Cleanup(func() { parent.OK(env.Stop()) })
-	b, program := bench{Bench: parent, env: env, metrics: process.FreeAddress()}, env.Management.File("5spot-controller")
+	b := bench{Bench: parent, env: env, metrics: process.FreeAddress()}
 	b.OK(env.Admin.Create(b.Ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "5spot-system"}}))
-	b.OK(controlplane.Build(b.Ctx, program, "./controller"))
+	if program == "" {
+		program = env.Management.File("5spot-controller")
+		b.OK(controlplane.Build(b.Ctx, program, "./controller"))
+	}
 	b.controller, err = process.Start(exec.Command(program, "--kubeconfig="+env.Management.KubeconfigFile(), "--health-address=0", "--metrics-address="+b.metrics,
 		"--probe-hosts=false", "--max-joins=0")) // the hosts are simulated
 	b.OK(err)

@@ -11,14 +11,11 @@ import (
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
-// burstRounds is odd, for a median. A single round varies by a factor of two.
-const burstRounds = 3
-
 // burst removes a tenth of every cluster's Nodes at once.
 func (f fleet) burst() report.Section {
 	var ours, bare []removals
 	var requests, conflicts float64
-	for round := range burstRounds {
+	for round := range rounds {
 		var machines, peers []lent
 		for _, all := range f.byCluster {
 			n, namespace := max(1, len(all)/10), all[0].Namespace
@@ -48,10 +45,11 @@ func (f fleet) burst() report.Section {
 			"reports that the DELETE of the Machine was accepted. For comparison, a loop deletes the same number of Nodes and Machines that have no "+
 			"ScheduledMachine, with the same number of concurrent requests: %d. The two take turns for %d rounds, and each row shows its median round. "+
 			"Requests are counted in the first round, until the phase is Disabled. One more follows a minute later, which copies the hold to an "+
-			"annotation. A single removal needs two more, for its RemoteMachine. Cluster API does not run, so no row has its requests.", writers, burstRounds),
+			"annotation. A single removal also reads and deletes its RemoteMachine. In a burst, these two requests are Cluster API's. It does not run "+
+			"here, so no row has their time.", writers, rounds),
 		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "last Machine of the slowest round", "machines"},
 		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, and ≤ 5 s", median <= 6*bareMedian && slowest <= 5*time.Second), peer, report.Row{
-			What:  "requests to the management API server for each removal",
+			What:  "requests to the management API server for each removal, without the two that are left to Cluster API",
 			Cells: []string{"", fmt.Sprintf("mean: %.1f requests; %.0f conflicts in all", requests, conflicts), "", "", "", fmt.Sprint(len(ours[0].took))},
 		}.Within("≤ 10, no conflicts", requests <= 10 && conflicts == 0)},
 	}
@@ -75,9 +73,9 @@ func (f fleet) removeAll(all []lent, remove func(lent) error) removals {
 }
 
 // burstRow shows the median round.
-func burstRow(what string, rounds []removals) (_ report.Row, median, slowest time.Duration) {
-	slices.SortFunc(rounds, func(a, b removals) int { return cmp.Compare(a.last(), b.last()) })
-	r, slowest := rounds[len(rounds)/2], rounds[len(rounds)-1].last()
+func burstRow(what string, all []removals) (_ report.Row, median, slowest time.Duration) {
+	slices.SortFunc(all, func(a, b removals) int { return cmp.Compare(a.last(), b.last()) })
+	r, slowest := all[len(all)/2], all[len(all)-1].last()
 	return report.Row{What: what, Cells: []string{
 		report.MS(slices.Min(r.took)), report.MS(report.Median(r.took)), report.MS(r.last()), report.MS(r.sent), report.MS(slowest), fmt.Sprint(len(r.took)),
 	}}, r.last(), slowest

@@ -15,8 +15,8 @@ import (
 const ownersProgram = "bench-needle"
 
 // endToEnd measures the time from the start of a process until its Node is deleted.
-func endToEnd(parent report.Bench) report.Section {
-	b := start(parent, &stubk0smotron.Options{Host: func(string) stubk0smotron.Host {
+func endToEnd(parent report.Bench, program string) report.Section {
+	b := start(parent, program, &stubk0smotron.Options{Host: func(string) stubk0smotron.Host {
 		return stubk0smotron.Host{Pods: []stubk0smotron.Pods{{Name: "app", Count: podsPerNode}}}
 	}})
 	host, err := workstation.NewFixture(b.Ctx, b.env.Child, ownersProgram)

@@ -19,8 +19,10 @@ import (
 )
 
 const (
-	clusters   = 10
-	perCluster = 100
+	clusters = 10
+	// rounds is the number of turns of the controller and its peer. It is odd, for a median. A single
+	// round varies by a factor of two.
+	rounds = 3
 	// childName is the name of every child cluster. Their namespaces differ.
 	childName = "child"
 	// removalCluster is the namespace of a child cluster without a proxy.
@@ -63,13 +65,13 @@ func machineList() *unstructured.UnstructuredList {
 	return list
 }
 
-func startFleet(b report.Bench) fleet {
-	f := fleet{bench: start(b, nil)}
+func startFleet(b report.Bench, program string, machines int) fleet {
+	f := fleet{bench: start(b, program, nil)}
 	f.addCluster(removalCluster, f.env.Child.Kubeconfig)
 	for i := range clusters {
 		namespace := fmt.Sprint("team-", i)
 		f.addCluster(namespace, f.startProxy(namespace))
-		f.byCluster = append(f.byCluster, named(namespace, fmt.Sprint("ws-", i), f.Scaled(perCluster)))
+		f.byCluster = append(f.byCluster, named(namespace, fmt.Sprint("ws-", i), max(rounds, f.Scaled(machines/clusters))))
 	}
 	f.lend(slices.Concat(f.byCluster...))
 	return f

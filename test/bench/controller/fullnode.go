@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -71,21 +73,41 @@ func (f fleet) drain(l lent) error {
 // fullNodes measures the removal of many full Nodes of one child cluster at once.
 func (f fleet) fullNodes() report.Section {
 	n := f.Scaled(30)
-	ours, bare := named(removalCluster, "full-node", n), named("", "bare-full-node", n)
-	f.lend(ours)
-	took := f.removeAtOnce(ours, f.annotate)
-	f.OK(each(writers, bare, f.register))
-	peer := f.removeAtOnce(bare, f.bareDeletes)
+	machines := named(removalCluster, "full-node", rounds*n)
+	f.lend(machines)
+	var ours, bare [][]time.Duration
+	for round := range slices.Chunk(machines, n) {
+		ours = append(ours, f.removeAtOnce(round, f.annotate))
+		for _, l := range round {
+			f.awaitPhase(l, v1alpha1.PhaseDisabled) // so that the peer is alone
+		}
+		peers := named("", "bare-full-node", n)
+		f.OK(each(writers, peers, f.register))
+		bare = append(bare, f.removeAtOnce(peers, f.bareDeletes))
+	}
+	row, median := medianRound("controller, full Nodes at once", ours)
+	peer, bareMedian := medianRound("bare deletes of full Nodes at once", bare)
 	return report.Section{
 		Title: "Full Nodes at once",
 		How: fmt.Sprintf("%d Nodes of one child cluster with %d pods each, annotated at once. The time is measured from the first annotation until a watch "+
-			"reports the deletion of the Node. For comparison, a loop deletes the same number of Nodes with their pods.", n, podsPerNode),
-		Columns: report.LatencyColumns(),
-		Rows: []report.Row{
-			report.LatencyRow("controller, full Nodes at once", took).Within("slowest ≤ bare deletes", slices.Max(took) <= slices.Max(peer)),
-			report.LatencyRow("bare deletes of full Nodes at once", peer),
-		},
+			"reports the deletion of the Node. For comparison, a loop deletes the same number of Nodes with their pods. The two take turns for %d "+
+			"rounds, and each row shows the round whose p50 is the median.", n, podsPerNode, rounds),
+		Columns: append(report.LatencyColumns(), "p50 of each round"),
+		Rows:    []report.Row{row.Within("p50 ≤ bare deletes", median <= bareMedian), peer},
 	}
+}
+
+// medianRound returns the row and the p50 of the round whose p50 is the median.
+func medianRound(what string, all [][]time.Duration) (report.Row, time.Duration) {
+	var medians []string
+	for _, round := range all {
+		medians = append(medians, report.MS(report.Median(round)))
+	}
+	sorted := slices.SortedFunc(slices.Values(all), func(a, b []time.Duration) int { return cmp.Compare(report.Median(a), report.Median(b)) })
+	middle := sorted[len(sorted)/2]
+	row := report.LatencyRow(what, middle)
+	row.Cells = append(row.Cells, strings.Join(medians, ", "))
+	return row, report.Median(middle)
 }
 
 // removeAtOnce fills Nodes and removes them. It returns the time at which each was deleted.

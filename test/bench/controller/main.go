@@ -11,6 +11,11 @@
 // If the machine is overloaded, the controller cannot renew its Lease and ends, and so does the
 // benchmark. For a trial run, set FIVESPOT_LEADER_ELECT=false in the environment, which the
 // controller inherits.
+//
+// To compare two versions, build the other controller, and run both in turns:
+//
+//	go run ./test/bench/controller -only=nodes -machines=10 -controller=/tmp/old
+//	go run ./test/bench/controller -only=nodes -machines=10
 package main
 
 import (
@@ -26,19 +31,23 @@ import (
 func main() {
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard()) // requests that are cancelled at the end of a section
-	report.Main("controller", flag.NewFlagSet("controller", flag.ExitOnError), func(b report.Bench) {
+	flags := flag.NewFlagSet("controller", flag.ExitOnError)
+	program := flags.String("controller", "", "the program to measure; default: built from ./controller")
+	machines := flags.Int("machines", 1000, "ScheduledMachines of the fleet, which all parts but exec use")
+	report.Main("controller", flags, func(b report.Bench) {
 		var shared fleet
 		onFleet := func(measure func(fleet) report.Section) func(report.Bench) report.Section {
 			return func(part report.Bench) report.Section {
 				if shared.env == nil {
-					shared = startFleet(b)
+					shared = startFleet(b, *program, *machines)
 				}
 				shared.T = part.T
 				return measure(shared)
 			}
 		}
 		b.OK(b.Write("What the controller costs, and how quick it is", map[string]func(report.Bench) report.Section{
-			"exec": endToEnd, "rest": onFleet(fleet.atRest), "burst": onFleet(fleet.burst), "node": onFleet(fleet.fullNode), "nodes": onFleet(fleet.fullNodes),
+			"exec": func(part report.Bench) report.Section { return endToEnd(part, *program) },
+			"rest": onFleet(fleet.atRest), "burst": onFleet(fleet.burst), "node": onFleet(fleet.fullNode), "nodes": onFleet(fleet.fullNodes),
 		}, "exec", "rest", "burst", "node", "nodes"))
 	})
 }

@@ -33,7 +33,7 @@ func Main(name string, flags *flag.FlagSet, run func(Bench)) {
 	var b Bench
 	flags.StringVar(&b.out, "out", "docs/benchmarks/"+name+".md", "file to write")
 	flags.Float64Var(&b.scale, "scale", 1, "how much to measure; below 1 is a trial run")
-	flags.StringVar(&b.only, "only", "", "measure and print only this part; \"list\" names them")
+	flags.StringVar(&b.only, "only", "", "measure and print only these parts, separated by commas; \"list\" names them")
 	_ = flags.Parse(os.Args[1:]) // it exits
 	os.Args = os.Args[:1]        // package testing has flags of its own
 	testing.Main(regexp.MatchString, []testing.InternalTest{{Name: name, F: func(t *testing.T) {

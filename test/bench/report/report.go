@@ -70,14 +70,14 @@ func (p *Page) Save(path string) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(p.text), 0o600), errors.Join(p.missed...))
 }
 
-// Write measures the parts that order names, and saves the page. With -only it prints any one part
-// instead.
+// Write measures the parts that order names, and saves the page. With -only it prints any
+// parts instead.
 func (b Bench) Write(title string, parts map[string]func(Bench) Section, order ...string) error {
 	if b.only != "" {
-		if parts[b.only] == nil {
-			return fmt.Errorf("-only takes one of %s", strings.Join(slices.Sorted(maps.Keys(parts)), ", "))
+		order, b.out = strings.Split(b.only, ","), os.DevNull
+		if slices.ContainsFunc(order, func(name string) bool { return parts[name] == nil }) {
+			return fmt.Errorf("-only takes some of %s", strings.Join(slices.Sorted(maps.Keys(parts)), ","))
 		}
-		order, b.out = []string{b.only}, os.DevNull
 	}
 	page := NewPage(b, b.Name(), title)
 	for _, name := range order {

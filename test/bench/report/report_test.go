@@ -49,6 +49,8 @@ func TestWrite_WritesPageAndFailsIfBudgetIsMissed(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(page), "## Section\nBy hand.\n\n| what is measured | p50 | budget |\n|---|---|---|\n| fast | 1 ms | ≤ 2 ms |\n| slow | 4 ms | ≤ 2 ms **missed** |\n")
 
-	b.only = "two"
-	require.EqualError(t, b.Write("Page", parts, "one"), "-only takes one of one")
+	b.only = "one,one"
+	require.EqualError(t, b.Write("Page", parts), "Section: slow: 4 ms, budget ≤ 2 ms\nSection: slow: 4 ms, budget ≤ 2 ms")
+	b.only = "one,two"
+	require.EqualError(t, b.Write("Page", parts, "one"), "-only takes some of one")
 }
