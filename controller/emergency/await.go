@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/version"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -20,9 +21,6 @@ const (
 	// freshRequest is the age up to which a request proves that its host is up. After the host has
 	// slept, its kubelet reports later than its agent.
 	freshRequest = time.Minute
-	// volumeTimeout is how long the deletes wait for volumes in use. The kubelet needs three seconds
-	// to kill a pod, and reports its volumes every ten.
-	volumeTimeout = 15 * time.Second
 	// connectTimeout is how long the deletes wait for a child cluster after a restart.
 	connectTimeout = 2 * time.Second
 	// pollInterval is the interval at which the remaining pods and volumes are checked.
@@ -53,7 +51,7 @@ func await(ctx context.Context, s *scope, steps ...step) (time.Duration, error) 
 // then: without the Machine the host would not be cleaned, and without the cordon pods would start
 // at its next boot.
 func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, error) {
-	if r.within(s.known.hostUpAt, volumeTimeout+time.Second) {
+	if r.within(s.known.hostUpAt, reclaim.VolumeTimeout+time.Second) {
 		return 0, nil // the next steps poll, and must not cause a probe each time
 	}
 	node := s.node(ctx)
@@ -112,7 +110,7 @@ func (r *Reconciler) awaitVolumes(ctx context.Context, s *scope) (time.Duration,
 	} else if s.steps.PodsDeletedAt == nil {
 		return 0, nil
 	}
-	mayStillUnmount := r.within(s.steps.ObservedAt, volumeTimeout) || r.within(s.known.hostBackAt, volumeTimeout)
+	mayStillUnmount := r.within(s.steps.ObservedAt, reclaim.VolumeTimeout) || r.within(s.known.hostBackAt, reclaim.VolumeTimeout)
 	if s.known.usesVolumes && mayStillUnmount {
 		return pollInterval, nil
 	}

@@ -23,6 +23,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/internal/times"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
@@ -46,7 +47,7 @@ func (f *fixture) release() {
 	f.t.Helper()
 	sm := f.stored()
 	require.True(f.t, sm.Status.Reclaim.Complete())
-	sm.Status.Reclaim.ReleasedAt = microtime(f.now)
+	sm.Status.Reclaim.ReleasedAt = new(times.Micro(f.now))
 	require.NoError(f.t, f.management.Status().Update(f.t.Context(), sm))
 	next := f.machine.DeepCopy()
 	next.SetResourceVersion("")

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 func TestReturnsAt(t *testing.T) {
@@ -34,8 +35,8 @@ func TestReturnsAt(t *testing.T) {
 			sm.Spec.ReturnAfter = tt.after
 			if tt.released != 0 {
 				released := now.Add(-tt.released)
-				sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ReleasedAt: microtime(released)}
-				sm.Status.Reclaim.ObservedAt = *microtime(released.Add(-tt.lastHold))
+				sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ReleasedAt: new(times.Micro(released))}
+				sm.Status.Reclaim.ObservedAt = times.Micro(released.Add(-tt.lastHold))
 			}
 			require.Equal(t, now.Add(tt.want), returnsAt(sm, now.Add(-cmp.Or(tt.created, tt.joined)), now.Add(-tt.joined), now).Time)
 		})

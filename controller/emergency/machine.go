@@ -11,9 +11,9 @@ import (
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
-// providerWorkers is the number of hosts that k0smotron cleans at the same time. While more removals
-// wait for their deletes, Cluster API keeps it busy, and further requests would only delay them.
-const providerWorkers = 5
+// releaseLimit is the number of concurrent removals above which infrastructure objects are left to
+// Cluster API. The two requests for each would delay the deletes of the other Nodes and Machines.
+const releaseLimit = 5
 
 // deleteMachine deletes the Machine and its infrastructure object, so that the provider cleans the
 // host.
@@ -49,7 +49,7 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *scope, machine *unstr
 		return err
 	}
 	s.steps.MachineDeletedAt = r.doneAt(s, machine.GetDeletionTimestamp() != nil)
-	if r.deleting.Load() <= providerWorkers {
+	if r.deleting.Load() <= releaseLimit {
 		r.releaseHost(ctx, s, machine)
 	}
 	return nil

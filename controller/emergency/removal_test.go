@@ -22,6 +22,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // removed checks the state after a complete removal.
@@ -148,8 +149,8 @@ func TestReconcile_KeepsMachineWithoutValidRequest(t *testing.T) {
 			f.sm.Annotations = map[string]string{capi.DeleteForMoveAnnotation: ""}
 		}, ""},
 		"request of a completed reclaim": {func(f *fixture) {
-			f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", ReleasedAt: microtime(f.now)}
-			f.sm.Status.Reclaim.NodeUID, f.sm.Status.Reclaim.MachineGoneAt = "n-1", microtime(f.now)
+			f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", ReleasedAt: new(times.Micro(f.now))}
+			f.sm.Status.Reclaim.NodeUID, f.sm.Status.Reclaim.MachineGoneAt = "n-1", new(times.Micro(f.now))
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -264,7 +265,7 @@ func TestReconcile_EventsWaitForDeletesOfOtherMachines(t *testing.T) {
 }
 
 func TestReconcile_LeavesInfrastructureToClusterAPIWhileManyWait(t *testing.T) {
-	for others, left := range map[int32]bool{providerWorkers - 1: false, providerWorkers: true} {
+	for others, left := range map[int32]bool{releaseLimit - 1: false, releaseLimit: true} {
 		f := newFixture(t)
 		r := f.reconciler()
 		r.deleting.Store(others)
@@ -312,7 +313,7 @@ func TestReconcile_RemovesMachineOfHeldHost(t *testing.T) {
 func TestReconcile_ForgedRecordDoesNotReachAnotherNode(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
 		f.node.Name, f.node.Annotations = "ws-2", nil
-		f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{NodeName: "ws-2", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: *microtime(f.now)}}
+		f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{NodeName: "ws-2", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: times.Micro(f.now)}}
 	})
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	require.True(t, exists(t, f.child, f.node))
@@ -322,14 +323,14 @@ func TestReconcile_ForgedRecordDoesNotReachAnotherNode(t *testing.T) {
 func TestReconcile_ForgedRecordDoesNotReachAnotherMachine(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
 		f.machine.SetAnnotations(map[string]string{v1alpha1.OwnerUIDAnnotation: "sm-2"})
-		f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{MachineUID: "m-1", ObservedAt: *microtime(f.now)}}
+		f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{MachineUID: "m-1", ObservedAt: times.Micro(f.now)}}
 	})
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	require.True(t, exists(t, f.management, f.machine))
 }
 
 func heldSince(at time.Time) *v1alpha1.ReclaimStatus {
-	return &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{NodeName: "ws-1", MachineUID: "m-0", MachineGoneAt: microtime(at)}}
+	return &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{NodeName: "ws-1", MachineUID: "m-0", MachineGoneAt: new(times.Micro(at))}}
 }
 
 // The owner restarts the host while Cluster API or the provider delays the deletion of the Machine.

@@ -14,6 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // finding is a Machine, its Node, and the Node's request.
@@ -80,7 +81,7 @@ func (r *Reconciler) confirm(ctx context.Context, s *scope, found finding) (bool
 		ID:          idOf(s.sm, found),
 		Removal:     v1alpha1.Removal{NodeName: node.Name, NodeUID: node.UID, MachineUID: found.machine.GetUID(), ObservedAt: *now},
 		Reason:      request.Reason,
-		RequestedAt: *microtime(request.At),
+		RequestedAt: times.Micro(request.At),
 		ReturnsAt:   returnsAt(s.sm, found.machine.GetCreationTimestamp().Time, node.Created, now.Time),
 	}
 	s.steps = s.reclaim.Removal.DeepCopy()

@@ -14,6 +14,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // scope is the state of one reconcile.
@@ -92,13 +93,7 @@ func (r *Reconciler) within(since metav1.MicroTime, limit time.Duration) bool {
 	return r.Now().Sub(since.Time).Abs() < limit
 }
 
-func (r *Reconciler) now() *metav1.MicroTime { return microtime(r.Now()) }
-
-// microtime truncates a time to what the API server stores.
-func microtime(t time.Time) *metav1.MicroTime {
-	m := metav1.NewMicroTime(t.Truncate(time.Microsecond))
-	return &m
-}
+func (r *Reconciler) now() *metav1.MicroTime { return new(times.Micro(r.Now())) }
 
 // memory has the state of each ScheduledMachine that is not in the cache. Only one worker at a time
 // uses an entry.

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
@@ -15,12 +16,8 @@ import (
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
-const (
-	// restoreDelay is the time in which a restore or a move may still bring the Machine of a Node.
-	restoreDelay = 5 * time.Minute
-	// volumeTimeout is how long a Node is kept for volumes in use, as in an emergency removal.
-	volumeTimeout = 15 * time.Second
-)
+// restoreDelay is the time in which a restore or a move may still bring the Machine of a Node.
+const restoreDelay = 5 * time.Minute
 
 func (r *Reconciler) freeOrphans(ctx context.Context, key childcluster.ClusterKey, child *childcluster.Connection, nodes []*childcluster.Node, seen *sightings) (err error) {
 	if seen.orphans, err = r.findOrphans(ctx, key, nodes, seen.orphans); err != nil {
@@ -82,7 +79,7 @@ func (r *Reconciler) free(ctx context.Context, child *childcluster.Connection, o
 		ctrl.LoggerFrom(ctx).Info("Deleting a Node without a Machine", "node", node.Name, "uid", node.UID)
 		o.began = r.Now()
 	}
-	o.unmounts = node.UsesVolumes() && !node.Silent && r.Now().Sub(o.began) < volumeTimeout
+	o.unmounts = node.UsesVolumes() && !node.Silent && r.Now().Sub(o.began) < reclaim.VolumeTimeout
 	pods, err := childcluster.PodsOnNode(ctx, child, node.Name)
 	if err != nil {
 		return err
