@@ -36,10 +36,14 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 	case err != nil && !r.completesDespite(ctx, s, err):
 		return ctrl.Result{}, err
 	case wait > 0:
+		if wait > pollInterval { // the host is away
+			r.copyHold(ctx, s)
+		}
 		return ctrl.Result{RequeueAfter: wait}, nil
 	case first:
 		return ctrl.Result{RequeueAfter: followUpDelay, Priority: new(int)}, nil
 	}
+	r.copyHold(ctx, s)
 	if wait, err := await(ctx, s, r.awaitEvents, r.awaitPods, r.awaitMachine); wait > 0 || err != nil {
 		return ctrl.Result{RequeueAfter: wait}, err
 	}

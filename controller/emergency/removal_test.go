@@ -62,7 +62,8 @@ func TestReconcile_StoresRecordBeforeDeletes(t *testing.T) {
 	require.Less(t, at("delete Node"), at("create Event"))
 	require.Less(t, at("delete Machine"), at("create Event"))
 	require.Less(t, at("delete Machine"), at("delete RemoteMachine"))
-	require.Len(t, f.writes, 10, "3 pods, cordon, Node; record, Machine, RemoteMachine, event, final status: %v", f.writes)
+	require.Less(t, at("delete Machine"), at("patch ScheduledMachine"))
+	require.Len(t, f.writes, 11, "3 pods, cordon, Node; record, Machine, RemoteMachine, hold, event, final status: %v", f.writes)
 }
 
 // The controller is killed before each write, and before the response to each write. A new one has

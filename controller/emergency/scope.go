@@ -112,6 +112,8 @@ type remembered struct {
 	resumed, sawPods bool
 	// reported reports whether the events of this removal are stored.
 	reported bool
+	// holdFailed reports whether HoldAnnotation could not be written.
+	holdFailed bool
 	// hostUpAt is when the host was last found to be up; hostBackAt is the first such time after the
 	// removal has waited for it.
 	hostUpAt, hostBackAt metav1.MicroTime
