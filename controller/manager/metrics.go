@@ -57,7 +57,7 @@ func lentCores(ctx context.Context, children *childcluster.Cache, sm *v1alpha1.S
 		return 0
 	}
 	node, _ := child.Node(ctx, sm.Status.NodeRef.Name) // nil after an error
-	if node == nil || node.Unschedulable || node.NotArmed {
+	if node == nil || node.Unschedulable || node.NotArmed || node.Obstacle() != "" {
 		return 0
 	}
 	return node.Cores()
