@@ -44,8 +44,8 @@ func (f fleet) burst() report.Section {
 		How: fmt.Sprintf("A tenth of every cluster's Nodes annotated at once, without pods. The time is measured from the first annotation until a watch "+
 			"reports that the DELETE of the Machine was accepted. For comparison, a loop deletes the same number of Nodes and Machines that have no "+
 			"ScheduledMachine, with the same number of concurrent requests: %d. The two take turns for %d rounds, and each row shows its median round. "+
-			"Requests are counted in the first round, until the phase is Disabled. One more follows a minute later, which copies the hold to an "+
-			"annotation. A single removal also reads and deletes its RemoteMachine. In a burst, these two requests are Cluster API's. It does not run "+
+			"Requests are counted in the first round, until the phase is Disabled. One of them copies the hold to an annotation. "+
+			"A single removal also reads and deletes its RemoteMachine. In a burst, these two requests are Cluster API's. It does not run "+
 			"here, so no row has their time.", writers, rounds),
 		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "last Machine of the slowest round", "machines"},
 		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, and ≤ 5 s", median <= 6*bareMedian && slowest <= 5*time.Second), peer, report.Row{
