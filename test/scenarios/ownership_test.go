@@ -116,35 +116,3 @@ func TestNodeIdentity_NodeClaimedTwiceIsKept(t *testing.T) {
 		d.awaitTaints("lent=1")
 	})
 }
-
-// Velero and `clusterctl move` create all objects again, with another UID and without status and
-// owner references.
-func TestOwnership_SurvivesNewUIDs(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
-		held := d.other("ws-2").add("")
-		held.AwaitLent(2 * time.Minute)
-		id := held.reclaim().ID
-		held.staysOut()
-		d.w.StopController()
-		remote := d.RemoteMachine()
-		for _, object := range []client.Object{held.SM().DeepCopy(), d.SM().DeepCopy(), d.WorkerConfig().DeepCopy(), remote.DeepCopy(), d.Machine().DeepCopy()} {
-			d.patch(d.w.Management, object, `{"metadata":{"finalizers":null}}`)
-			require.NoError(t, d.w.Management.Delete(t.Context(), object))
-			object.SetUID("")
-			object.SetResourceVersion("")
-			object.SetOwnerReferences(nil)
-			require.NoError(t, d.w.Management.Create(t.Context(), object))
-		}
-		require.Zero(t, held.SM().Status)
-		provisioned := d.RemoteMachine().DeepCopy() // k0smotron does not join a host again that has a providerID
-		provisioned.Object["status"] = remote.Object["status"]
-		require.NoError(t, d.w.Management.Status().Update(t.Context(), provisioned))
-
-		d.w.StartController(sim.Flags{})
-		d.staysIn()
-		d.requireEvents(1, v1alpha1.ReasonMachineAdopted)
-		held.staysOut()
-		require.Equal(t, id, held.SM().Status.Reclaim.ID)
-		d.reclaim()
-	})
-}

@@ -122,7 +122,7 @@ func (k *k0smotron) reconcile(name string) {
 		}
 	case remote.GetDeletionTimestamp() != nil:
 		k.cleanUp(remote)
-	case flag(remote, "status", "initialization", "provisioned"):
+	case text(remote, "spec", "providerID") != "": // also without a status, which k0smotron does not restore
 		k.done(name, "")
 	default:
 		k.write(name, func(r *unstructured.Unstructured) { controllerutil.AddFinalizer(r, remoteMachineFinalizer) })
