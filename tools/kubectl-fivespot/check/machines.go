@@ -211,6 +211,8 @@ func (c *Checker) agent(sm *machine) []Finding {
 	switch {
 	case len(sm.Spec.KillIfCommands) == 0:
 		return warning("no program reclaims the machine", "set spec.killIfCommands, unless it has no owner")
+	case replacedForAgent(sm):
+		return failure("being replaced, because it had no armed agent", explained(v1alpha1.ConditionReplacement))
 	case sm.Status.NodeRef == nil:
 		return ok("none needed without a Node")
 	case required == v1alpha1.AgentCheckOff:
@@ -226,6 +228,12 @@ func (c *Checker) agent(sm *machine) []Finding {
 		return warning("not armed yet: "+agent.Reason, "check again in two minutes")
 	}
 	return failure("not armed: "+agent.Reason, explained(agent.Reason))
+}
+
+// replacedForAgent reports whether a Machine without an agent is being removed, or the next one waits.
+func replacedForAgent(sm *machine) bool {
+	c, last := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReplacement), sm.Status.Replacement
+	return c != nil && c.Reason != v1alpha1.ReasonRetrying && last != nil && last.Reason == v1alpha1.ReasonAgentNotArmed
 }
 
 func explained(reason string) string {

@@ -37,3 +37,10 @@ func TestWaking_NamesTheFileThatEndedIt(t *testing.T) {
 	require.Regexp(t, "warning not woken.*/etc/5spot/keep.*kubectl fivespot return", fmt.Sprint(waking(&sm)))
 	require.Empty(t, (&Checker{}).host(t.Context(), &sm), "switching the host on is not the next step")
 }
+
+func TestAgent_IsAnErrorBetweenTwoMachines(t *testing.T) {
+	for reason, want := range map[string]string{"BackingOff": "error being replaced", "Retrying": "ok none needed"} {
+		sm := fromYAML[machine](t, "spec: {killIfCommands: [idea]}, status: {replacement: {reason: AgentNotArmed}, conditions: [{type: Replacement, reason: "+reason+"}]}")
+		require.Contains(t, fmt.Sprint((&Checker{}).agent(&sm)), want)
+	}
+}
