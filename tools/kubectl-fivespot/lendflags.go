@@ -55,6 +55,12 @@ wake-address.`,
 		ValidArgsFunction: completeWith(p.machineNames),
 		RunE:              func(cmd *cobra.Command, names []string) error { return p.lend(cmd, o, names) },
 	}
+	o.addFlags(command)
+	cobra.CheckErr(command.RegisterFlagCompletionFunc("like", completeWith(p.machineNames)))
+	return command
+}
+
+func (o *lendOptions) addFlags(command *cobra.Command) {
 	flags := command.Flags()
 	for field, usage := range map[string]string{
 		inventory.Address:   "IP address or DNS name, also as USER@HOST:PORT",
@@ -84,8 +90,6 @@ wake-address.`,
 	flags.StringVar(&o.duration, "for", "", "Open the schedule now, for example for 1h")
 	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client, or server to validate")
 	flags.Lookup("dry-run").NoOptDefVal = "client"
-	cobra.CheckErr(command.RegisterFlagCompletionFunc("like", completeWith(p.machineNames)))
-	return command
 }
 
 func (o *lendOptions) check(names []string) error {
