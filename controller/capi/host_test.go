@@ -69,17 +69,16 @@ argv $(id)
 func TestBootstrap_MergesKubeletFlags(t *testing.T) {
 	const (
 		slice  = hostscripts.CgroupFlags
-		evict  = hostscripts.EvictionFlags
 		memory = "memory=" + hostscripts.ReservedMemory
 	)
 	for _, test := range []struct{ args, priority, reserve, want string }{
-		{``, "", "", slice + " " + evict + " --system-reserved=" + memory},
-		{``, "Normal", "8Gi", evict + " --system-reserved=" + memory},
+		{``, "", "", slice + " --system-reserved=" + memory},
+		{``, "Normal", "8Gi", "--system-reserved=" + memory},
 		{`,"--kubelet-extra-args='--v=2 --a=b'"," --kubelet-extra-args \"--c=d\" "`, "Idle", "0%", slice + " --v=2 --a=b --c=d"},
 		{`,"--kubelet-extra-args","--v=2"`, "", "0", slice + " --v=2"},
-		{`,"--kubelet-extra-args=--cgroup-root=/k0s.slice"`, "", "", evict + " --cgroup-root=/k0s.slice --system-reserved=" + memory},
-		{`,"--kubelet-extra-args=--system-reserved=memory=1Gi"`, "Normal", "", evict + " --system-reserved=" + memory + ",memory=1Gi"},
-		{`,"--kubelet-extra-args=--system-reserved=cpu=$(cat n) --v=2"`, "Normal", "10%", evict + " --system-reserved=cpu=$(cat n)," + memory + " --v=2"},
+		{`,"--kubelet-extra-args=--cgroup-root=/k0s.slice"`, "", "", "--cgroup-root=/k0s.slice --system-reserved=" + memory},
+		{`,"--kubelet-extra-args=--system-reserved=memory=1Gi"`, "Normal", "", "--system-reserved=" + memory + ",memory=1Gi"},
+		{`,"--kubelet-extra-args=--system-reserved=cpu=$(cat n) --v=2"`, "Normal", "10%", "--system-reserved=cpu=$(cat n)," + memory + " --v=2"},
 	} {
 		sm := lent(t, "v1beta2", `{"args":["--debug"`+test.args+`]}`, remoteMachine)
 		sm.Spec.KillIfCommands, sm.Spec.HostPriority, sm.Spec.MemoryReserve = nil, v1alpha1.HostPriority(test.priority), test.reserve

@@ -96,8 +96,8 @@ compare_uid() {
   fi
 }
 
-# follow_profile lets cgroupRoot, systemReserved and evictionSoft of a worker profile take effect, which
-# the flags of the join would override. The profile is not on the host before k0s has started.
+# follow_profile lets cgroupRoot and systemReserved of a worker profile take effect, which the flags
+# of the join would override. The profile is not on the host before k0s has started.
 follow_profile() {
   if [ -e "$record/profile-read" ] || [ -z "$(profile)" ]; then
     return
@@ -114,9 +114,6 @@ follow_profile() {
   fi
   if [ -n "$pairs" ]; then
     edit="$edit s|--system-reserved=$memory |--system-reserved=$merged |"
-  fi
-  if profile | grep -q '^evictionSoft:$'; then
-    edit="s|--eviction-soft=memory.available<[0-9]*Mi.x20[a-z-]*=memory.available=1s||; $edit"
   fi
   if [ -n "$edit" ] && [ "$(sed "$edit" "$unit")" != "$words" ]; then
     echo "Restarting k0s with the settings of its worker profile"

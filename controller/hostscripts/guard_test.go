@@ -264,10 +264,9 @@ func TestGuard_FollowsWorkerProfile(t *testing.T) {
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newWorkstation(t, path)
 		h.lend(t, Join{Idle: true})
-		h.write(t, "run/k0s/kubelet/config.yaml", "cgroupRoot: /k0s.slice\nsystemReserved:\n  cpu: \"6\"\n  memory: 4Gi\nevictionSoft:\n  a: b\n")
-		require.Contains(t, h.read(t, unitPath), "eviction")
+		h.write(t, "run/k0s/kubelet/config.yaml", "cgroupRoot: /k0s.slice\nsystemReserved:\n  cpu: \"6\"\n  memory: 4Gi\n")
 		h.guard(t, "watch", present, present)
-		require.NotRegexp(t, "cgroup|eviction", h.read(t, unitPath))
+		require.NotContains(t, h.read(t, unitPath), "cgroup")
 		require.Contains(t, h.read(t, unitPath), `\x20--system-reserved=memory=8192Mi,cpu=6,memory=4Gi `)
 		require.False(t, h.has("etc/systemd/system/k0sworker.service.d/10-5spot-priority.conf"))
 		require.Equal(t, 1, strings.Count(h.read(t, "calls"), "start --no-block k0sworker"))

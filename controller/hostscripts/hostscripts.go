@@ -54,8 +54,7 @@ const (
 	CgroupFlags = "$(cat " + directory + "/cgroup-flags)"
 	// ReservedMemory is Join.MemoryReserve as a quantity.
 	ReservedMemory = "$(cat " + directory + "/reserved-memory)"
-	// EvictionFlags make the kubelet evict pods when the host is short of memory, and, if files are
-	// hidden, before they use more than half of the free disk space.
+	// EvictionFlags make the kubelet evict pods before they use more than half of the free disk space.
 	EvictionFlags = "$(cat " + directory + "/eviction-flags)"
 )
 

@@ -171,24 +171,11 @@ prepare_firewall() {
   sh "$record/protect.sh" check "$root"
 }
 
-# eviction_thresholds prints when the kubelet evicts pods, each with its grace period: when half of
-# the disk space that is free now is used, and when the whole host is short of memory. Without a grace
-# period, the kubelet would also subtract that threshold from the memory of the pods.
-eviction_thresholds() {
-  if hides_files; then
-    df -Pk "$(existing "$(k0s_directories | head -n 1)")" | awk 'NR == 2 && $4 > 0 { printf "nodefs.available %dMi 0s\n", $4 / 2048 }'
-  fi
-  # The kubelet counts the active page cache as used, and an idle host never shrinks it.
-  awk -v reserve="$(tr -d Mi <"$here/reserved-memory")" '
-    function least(a, b) { return (a < b) ? a : b }
-    $1 == "MemTotal:" { total = $2 / 1024 }
-    $1 == "MemFree:" || $1 == "Inactive(file):" { available += $2 / 1024 }
-    END { if (reserve > 1) printf "memory.available %dMi 1s\n", least(total / 16, least(reserve, available ? available : total) / 2) }
-  ' "$root/proc/meminfo"
-}
-
-# eviction_flags prints soft thresholds, which leave the hard ones of k0s and of a worker profile in force.
+# eviction_flags makes the kubelet evict pods when half of the disk space that is free now is used.
+# The threshold is a soft one, which leaves the hard ones of k0s and of a worker profile in force.
 eviction_flags() {
-  eviction_thresholds | awk '{ limits = limits comma $1 "<" $2; periods = periods comma $1 "=" $3; comma = "," }
-    END { if (NR) print "--eviction-soft=" limits, "--eviction-soft-grace-period=" periods }'
+  if hides_files; then
+    df -Pk "$(existing "$(k0s_directories | head -n 1)")" |
+      awk 'NR == 2 && $4 > 0 { printf "--eviction-soft=nodefs.available<%dMi --eviction-soft-grace-period=nodefs.available=0s\n", $4 / 2048 }'
+  fi
 }

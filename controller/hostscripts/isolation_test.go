@@ -191,25 +191,13 @@ func TestProtect_ClosesPort8080OnlyOfKubeRouter(t *testing.T) {
 	require.Equal(t, "1\n", h.read(t, mptcp))
 }
 
-func TestJoin_EvictsPodsBeforeOwnerLacksMemoryOrDisk(t *testing.T) {
+func TestJoin_EvictsPodsForDiskSpaceButNotForMemory(t *testing.T) {
 	t.Parallel()
-	for _, test := range []struct{ isolation, reserve, limits, periods string }{
-		{"", "", "memory.available<2048Mi", "memory.available=1s"},
-		{"", "1Gi", "memory.available<512Mi", "memory.available=1s"},
-		{"Files", "", "nodefs.available<102400Mi,memory.available<2048Mi", "nodefs.available=0s,memory.available=1s"},
-		{"Files", "0%", "nodefs.available<102400Mi", "nodefs.available=0s"},
-	} {
+	const disk = "--eviction-soft=nodefs.available<102400Mi --eviction-soft-grace-period=nodefs.available=0s"
+	for _, test := range []struct{ isolation, reserve, want string }{{"", "", ""}, {"", "1Gi", ""}, {"Files", "", disk}, {"Files", "0%", disk}} {
 		h := newWorkstation(t, os.Getenv("PATH"))
 		h.program(t, "df", `[ "$2" = "$PWD/var/lib/" ] && printf "Filesystem\n/dev/sda 1048576000 1 209715200 1%% /\n"`)
 		h.lend(t, Join{Directories: []string{"/var/lib/k0s"}, Isolation: test.isolation, MemoryReserve: test.reserve})
-		require.Equal(t, "--eviction-soft="+test.limits+" --eviction-soft-grace-period="+test.periods, h.expand(t, EvictionFlags))
+		require.Equal(t, test.want, h.expand(t, EvictionFlags))
 	}
-}
-
-func TestJoin_EvictsNoPodsForThePageCache(t *testing.T) {
-	t.Parallel()
-	h := newWorkstation(t, os.Getenv("PATH"))
-	h.write(t, "proc/meminfo", "MemTotal: 33554432 kB\nMemFree: 204800 kB\nMemAvailable: 25165824 kB\nInactive(file): 1024000 kB\n")
-	h.lend(t, Join{})
-	require.Contains(t, h.expand(t, EvictionFlags), "memory.available<600Mi ")
 }

@@ -117,7 +117,7 @@ func addKubeletFlags(bootstrap map[string]any, join hostscripts.Join) {
 		return
 	}
 	others, flags := splitArguments(bootstrap)
-	if limitsDisk || reserves {
+	if limitsDisk {
 		flags = " " + hostscripts.EvictionFlags + flags
 	}
 	if join.Idle {
