@@ -1,6 +1,6 @@
 # A workstation on which the cluster has a network interface and an address of its own, so that it
-# never touches the owner's network. It needs Ethernet, DHCP and busybox, and fits any such host:
-# kubectl fivespot lend NAME --address ADDRESS --like THIS-FILE. See docs/guides/own-address.md.
+# never touches the owner's network. It needs Ethernet, DHCP and busybox, and fits any such host
+# as the model of `kubectl fivespot lend --like`. See docs/guides/own-address.md.
 apiVersion: 5spot.finos.org/v1beta1
 kind: ScheduledMachine
 metadata:
