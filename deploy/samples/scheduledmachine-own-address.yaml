@@ -41,7 +41,8 @@ spec:
             ConditionPathExists=/run/5spot-network/bound
             [Service]
             NetworkNamespacePath=/run/5spot-network/namespace
-            BindReadOnlyPaths=/run/5spot-network/resolv.conf:/etc/resolv.conf
+            # The command that ends the pods with k0s has to run also when this file is gone.
+            BindReadOnlyPaths=-/run/5spot-network/resolv.conf:/etc/resolv.conf
         - path: /etc/systemd/system/5spot-network.service
           permissions: "0644"
           content: |

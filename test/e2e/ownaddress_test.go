@@ -61,6 +61,15 @@ func TestOwnAddress_WithTheSample(t *testing.T) {
 			s.await("a new pod runs", func() bool { return s.runs("java") && s.armed() })
 			require.Contains(s, s.inCluster("ip", "-4", "address"), " "+leased+"/24 ")
 		}},
+		{"its pods end with its interface, and start again with the next", func(s *environment) {
+			installer := s.onHost("pgrep", "--oldest", "--full", "5spot-reclaim-agen[t] sync")
+			s.inCluster("ip", "link", "delete", "cluster0")
+			s.await("the pod has ended", func() bool { _, err := s.host.Output("test", "-e", "/proc/"+installer); return err != nil })
+			s.await("it runs again", func() bool {
+				_, err := s.host.Output("pgrep", "--full", "5spot-reclaim-agen[t] sync")
+				return err == nil
+			})
+		}},
 		{"a reclaim leaves nothing", func(s *environment) {
 			s.onHost("systemctl", "start", "owner")
 			s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
