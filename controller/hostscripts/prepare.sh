@@ -119,9 +119,11 @@ gets_own_network() {
 # these tables by what iptables shows, or exits if iptables refuses to.
 native_filter() {
   system nft list chains | awk '$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2 }
-    table ~ /^ip6? filter$/ && / hook / && chain !~ /^(INPUT|FORWARD|OUTPUT)$/ { print table }'
-  if system iptables-save -t filter | grep -q '^# Table .*incompatible'; then
-    echo ip filter
+    table ~ /^ip6? filter$/ && / hook / && (chain !~ /^(INPUT|FORWARD|OUTPUT)$/ || !/ priority (filter|0);/) { print table }'
+  if saved=$(system iptables-save -t filter); then
+    printf '%s\n' "$saved" | sed -n 's/^# Table .*incompatible.*/ip filter/p'
+  elif system nft list table ip filter | grep -qvE '[{}]$| hook |counter packets|^#|^$'; then
+    echo ip filter # each rule of iptables has a counter
   fi
 } 2>/dev/null
 

@@ -14,13 +14,17 @@ const nativeChain = "table ip filter {\n\tchain input {\n\t\ttype filter hook in
 func TestJoin_RefusesFirewallThatKubeRouterWouldDelete(t *testing.T) {
 	t.Parallel()
 	ofIptables := strings.Replace(nativeChain, "chain input", "chain INPUT", 1)
+	withRule := func(rule string) string { return strings.Replace(ofIptables, "drop;\n", "drop;\n\t\t"+rule+"\n", 1) }
 	for name, test := range map[string]struct{ chains, saved, table string }{
-		"native chain":       {nativeChain, "", "ip filter"},
-		"the same for IPv6":  {strings.Replace(nativeChain, " ip ", " ip6 ", 1), "", "ip6 filter"},
-		"native rules":       {ofIptables, "# Table `filter' is incompatible, use 'nft' tool.", "ip filter"},
-		"chain of iptables":  {ofIptables, "-A INPUT -m comment --comment incompatible", ""},
-		"table of both IPs":  {strings.Replace(nativeChain, " ip ", " inet ", 1), "", ""},
-		"chain without hook": {"table ip filter {\n\tchain ufw-before-input {\n\t}\n}", "", ""},
+		"native chain":           {nativeChain, "", "ip filter"},
+		"the same for IPv6":      {strings.Replace(nativeChain, " ip ", " ip6 ", 1), "", "ip6 filter"},
+		"native rules":           {ofIptables, "# Table `filter' is incompatible, use 'nft' tool.", "ip filter"},
+		"other priority":         {strings.Replace(ofIptables, "priority filter", "priority filter + 10", 1), "", "ip filter"},
+		"no iptables":            {withRule("ct state established accept"), "missing", "ip filter"},
+		"only rules of iptables": {withRule("tcp dport 22 counter packets 0 bytes 0 accept"), "missing", ""},
+		"chain of iptables":      {ofIptables, "-A INPUT -m comment --comment incompatible", ""},
+		"table of both IPs":      {strings.Replace(nativeChain, " ip ", " inet ", 1), "", ""},
+		"chain without hook":     {"table ip filter {\n\tchain ufw-before-input {\n\t}\n}", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -28,7 +32,7 @@ func TestJoin_RefusesFirewallThatKubeRouterWouldDelete(t *testing.T) {
 			h.write(t, "chains", test.chains+"\n")
 			h.write(t, "saved", test.saved+"\n")
 			h.program(t, "nft", "cat chains")
-			h.program(t, "iptables-save", "cat saved")
+			h.program(t, "iptables-save", "grep -vx missing saved")
 			status, output := h.joinAs(t, Join{})
 			if test.table == "" {
 				require.Zero(t, status, output)
