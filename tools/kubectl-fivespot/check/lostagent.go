@@ -25,5 +25,6 @@ func (c cluster) lostInstaller(ctx context.Context, machines []*machine) []Findi
 
 func needsInstaller(sm *machine) bool {
 	required, _ := sm.AgentCheck()
-	return required != v1alpha1.AgentCheckOff && sm.Annotations[v1alpha1.AgentSeenAnnotation] == v1alpha1.AgentSeenInCluster
+	optedIn := len(sm.Spec.KillIfCommands) > 0 && required != v1alpha1.AgentCheckOff
+	return optedIn && sm.Annotations[v1alpha1.AgentSeenAnnotation] == v1alpha1.AgentSeenInCluster
 }

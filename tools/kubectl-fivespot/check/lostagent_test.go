@@ -38,3 +38,8 @@ func TestLostInstaller_FailsOnlyIfAMachineHadItsAgent(t *testing.T) {
 		require.Equal(t, tt.fails, report.Level == Error, name)
 	}
 }
+
+func TestNeedsInstaller_EndsWithTheOptOut(t *testing.T) {
+	sm := fromYAML[machine](t, "metadata: {annotations: {5spot.finos.org/agent-seen: cluster}}")
+	require.False(t, needsInstaller(&sm))
+}
