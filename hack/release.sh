@@ -38,7 +38,7 @@ vulndb=golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-tool() { hack/quick.sh go tool -modfile=tools/release/go.mod "$@"; }
+tool() { go tool -modfile=tools/release/go.mod "$@"; }
 date=$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)
 
 # archive ARCHITECTURE creates an archive for hosts that the DaemonSet does not manage.
