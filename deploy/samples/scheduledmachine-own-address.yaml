@@ -114,7 +114,7 @@ spec:
             try() {
               trap remove EXIT
               version=$(systemctl --version | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
-              if [ "${version:-0}" -lt 242 ]; then
+              if [ -z "$version" ] || [ "$version" -lt 242 ]; then
                 fail "An address of its own needs systemd 242 or later"
               elif ! busybox --list | grep -qx udhcpc; then
                 fail "An address of its own needs the DHCP client of busybox; install that package"
@@ -176,11 +176,11 @@ spec:
             }
 
             # The client sets ip, mask, router, dns, search and domain.
-            # shellcheck disable=SC2154,SC2086 # dns is a list
+            # shellcheck disable=SC2154,SC2086 # dns and search are lists
             write_resolver() {
               for server in $dns; do echo "nameserver $server"; done
               if [ -n "$search$domain" ]; then
-                echo "search ${search:-$domain}"
+                echo search $search $domain
               fi
             } >$state/resolv.conf
 
@@ -188,7 +188,7 @@ spec:
             # shellcheck disable=SC2154
             bound() {
               ip address add "$ip/$mask" broadcast + dev $link || return
-              ip route add default via "${router%% *}" dev $link onlink || return
+              ip route add default via "$(echo "$router" | cut -d ' ' -f 1)" dev $link onlink || return
               write_resolver
               action=start
               if [ -e $state/bound ]; then
