@@ -61,6 +61,7 @@ func (c lagging) Get(ctx context.Context, key types.NamespacedName, into client.
 	sm, ok := into.(*v1alpha1.ScheduledMachine)
 	if err == nil && ok && sm.Status.Reclaim.Holds() && time.Since(sm.Status.Reclaim.ObservedAt.Time) < 10*time.Second {
 		sm.ResourceVersion, sm.Status.Reclaim, sm.Spec.Schedule.Enabled = "older", nil, new(true)
+		delete(sm.Annotations, v1alpha1.HoldAnnotation)
 	}
 	return err
 }
