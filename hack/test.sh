@@ -59,18 +59,14 @@ quick() {
   rows | cut -f 3 | sed 's/^/  - /'
 }
 
-# Beside other hosts, the emulated workstation gets too little processor time. It leaves a processor
-# free, which the tests without a host use at a lower priority.
+# The emulated workstation runs alone: beside other tests it gets too little processor time to join.
 slow() {
   local with_hosts='/(e2e|agent|systemd|systemdnode)$' hosts others
   mapfile -t hosts < <(packages_with "$slow" | grep -E "$with_hosts")
   mapfile -t others < <(packages_with "$slow" | grep -vE "$with_hosts")
   echo "Compiling and running the slow tests. Each prints a line when it ends."
-  {
-    renice -n 10 -p "$BASHPID" >/dev/null
-    run testname -run="^($slow)\$" -p=2 "${others[@]}"
-  } &
   run testname -run=^TestWorkstation_ ./test/e2e
+  run testname -run="^($slow)\$" -p=2 "${others[@]}" &
   run testname -run="^($slow)\$" -skip=^TestWorkstation_ "${hosts[@]}"
   wait
 }
