@@ -37,6 +37,16 @@ func (o *orphan) isDueSoon() bool {
 	return o.unmounts || ownerLeaves
 }
 
+// isBeingRemoved reports whether package emergency is deleting the Node. Its Machine can be gone first.
+// Deleting the pods again here would delay the Nodes of other owners.
+func (o *orphan) isBeingRemoved() bool {
+	if o.owner == nil {
+		return false
+	}
+	removal := o.owner.Status.RemovalUnderWay()
+	return removal != nil && removal.NodeUID == o.node.UID
+}
+
 // findOrphans returns the lent Nodes without a Machine, with the times that they had before.
 func (r *Reconciler) findOrphans(ctx context.Context, key childcluster.ClusterKey, nodes []*childcluster.Node, before map[types.UID]*orphan) (map[types.UID]*orphan, error) {
 	machines, err := capi.ListMachines(ctx, r.Client, r.Version, key.Namespace)

@@ -32,6 +32,9 @@ func (r *Reconciler) freeOrphans(ctx context.Context, key childcluster.ClusterKe
 
 // freeWhenDue applies the table of the package comment.
 func (r *Reconciler) freeWhenDue(ctx context.Context, key childcluster.ClusterKey, child *childcluster.Connection, o *orphan) error {
+	if o.isBeingRemoved() {
+		return nil
+	}
 	if urgent := o.requests && !r.Suspended; o.unmounts || urgent {
 		return r.free(ctx, child, o)
 	}

@@ -13,6 +13,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -36,6 +37,12 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 			f.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: "desk-7", MachineID: "id-7"}
 		}
 	}
+	requestDuring := func(removal v1alpha1.Removal) func(*fixture) {
+		return func(f *fixture) {
+			f.node.Annotations = map[string]string{reclaim.AnnotationRequested: "true"}
+			f.sm.Spec.KillIfCommands, f.sm.Status.Reclaim = []string{"java"}, &v1alpha1.ReclaimStatus{ID: "x", Removal: removal}
+		}
+	}
 	for name, tt := range map[string]struct {
 		change func(*fixture)
 		stays  bool
@@ -52,6 +59,10 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 		"restored just now": {func(f *fixture) {
 			f.sm.Status, f.sm.CreationTimestamp = v1alpha1.ScheduledMachineStatus{}, metav1.NewTime(now)
 		}, true, checkInterval},
+		"its request is being handled":                    {requestDuring(v1alpha1.Removal{NodeUID: "n-1"}), true, time.Second},
+		"its removal has failed to delete it":             {change: requestDuring(v1alpha1.Removal{NodeUID: "n-1", MachineGoneAt: new(metav1.NewMicroTime(now))})},
+		"a request during the removal of an earlier Node": {change: requestDuring(v1alpha1.Removal{NodeUID: "n-0"})},
+
 		"paused Cluster":          {func(f *fixture) { f.cluster.Object["spec"] = map[string]any{"paused": true} }, true, checkInterval},
 		"no Cluster":              {func(f *fixture) { f.cluster.SetName("another") }, true, checkInterval},
 		"Node of another machine": {func(f *fixture) { f.node.Name, f.node.Labels = "ws-2", nil }, true, 0},
