@@ -62,7 +62,7 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 	m := &Metrics{
 		reconciles:   counter("reconciles_total", "Completed reconciles by controller and result. Deprecated: use controller_runtime_reconcile_total.", "controller", "result"),
 		errors:       counter("errors_total", "Reconcile errors by controller and kind.", "controller", "kind"),
-		replacements: counter("replacements_total", "Broken Machines that were removed, by reason: NodeNotReady or AgentNotArmed.", "reason"),
+		replacements: counter("replacements_total", "Broken Machines that were removed, by reason: NodeNotReady, AgentNotArmed or AddressInUse.", "reason"),
 		evaluations: counter("schedule_evaluations_total",
 			"Evaluated schedules by result: active, inactive or invalid.", "result"),
 		requests: counter("requests_total",
