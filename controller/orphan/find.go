@@ -37,8 +37,9 @@ func (o *orphan) isDueSoon() bool {
 	return o.unmounts || ownerLeaves
 }
 
-// isBeingRemoved reports whether package emergency is deleting the Node. Its Machine can be gone first.
-// Deleting the pods again here would delay the Nodes of other owners.
+// isBeingRemoved reports whether an emergency removal of this Node is under way. That deletes Node
+// and Machine in parallel, so the Machine can be gone first. Repeating its deletes would load the
+// API server and delay other removals.
 func (o *orphan) isBeingRemoved() bool {
 	if o.owner == nil {
 		return false
