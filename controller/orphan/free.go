@@ -25,16 +25,15 @@ func (r *Reconciler) freeOrphans(ctx context.Context, key childcluster.ClusterKe
 	}
 	var group errgroup.Group
 	for _, o := range seen.orphans {
-		group.Go(func() error { return r.freeWhenDue(ctx, key, child, o) })
+		if !o.isBeingRemoved() {
+			group.Go(func() error { return r.freeWhenDue(ctx, key, child, o) })
+		}
 	}
 	return group.Wait()
 }
 
 // freeWhenDue applies the table of the package comment.
 func (r *Reconciler) freeWhenDue(ctx context.Context, key childcluster.ClusterKey, child *childcluster.Connection, o *orphan) error {
-	if o.isBeingRemoved() {
-		return nil
-	}
 	if urgent := o.requests && !r.Suspended; o.unmounts || urgent {
 		return r.free(ctx, child, o)
 	}
