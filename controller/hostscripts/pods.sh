@@ -35,17 +35,22 @@ each_own_pod() {
   done
 }
 
-# kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them until it finds no new
-# one, because they can fork before they are killed. They need the processor to end, and would
-# otherwise wait behind the container runtime and the program of the owner. The next start of k0s
-# makes the slice idle again.
-kill_cgroup() {
+# raise_priority lets killed processes end, which would wait behind the container runtime and the
+# program of the owner. It has to follow the kill: otherwise the first to end, and those that still
+# work, take the processor from this script. The next start of k0s makes the slice idle again.
+raise_priority() {
   if [ "$cgroup_root" = kubepods.slice ] || [ "$cgroup_root" = 5spot.slice ]; then
     write_existing 0 "${1%/*}/cpu.idle"
     write_existing 10000 "$1/cpu.weight"
     write_existing 262144 "$1/cpu.shares"
   fi
+}
+
+# kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them until it finds no new
+# one, because they can fork before they are killed.
+kill_cgroup() {
   if [ -e "$1/cgroup.kill" ] && echo 1 >"$1/cgroup.kill"; then
+    raise_priority "$1"
     return
   fi
   cgroup=$1
@@ -56,6 +61,7 @@ kill_cgroup() {
     pids=$(find "$cgroup" -name cgroup.procs -exec cat {} + | grep -vxF "$@") || return 0
     # shellcheck disable=SC2086 # one argument for each process
     kill -9 $pids
+    raise_priority "$cgroup"
     [ ${#pids} -gt 100000 ] || set -- "$@" -e "$pids"
   done 2>/dev/null
 }

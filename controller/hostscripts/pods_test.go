@@ -56,6 +56,23 @@ last=$1; kill_cgroup "$0"`
 	})
 }
 
+func TestKillCgroup_RaisesPriorityOnlyAfterTheKill(t *testing.T) {
+	t.Parallel()
+	const stubs = `
+find() { echo 1000001; }
+kill() { echo killed >"$0/killed"; }
+raise_priority() { cat "$1"/*kill*; }
+kill_cgroup "$0"`
+	onEachShell(t, func(t *testing.T, path string) {
+		v1, v2 := newHost(t, path), newHost(t, path)
+		_, before := v1.sh(t, "-c", code("pods.sh")+stubs, v1.root)
+		require.Equal(t, "killed\n", before)
+		v2.write(t, "cgroup.kill", "")
+		_, before = v2.sh(t, "-c", code("pods.sh")+stubs, v2.root)
+		require.Equal(t, "1\n", before)
+	})
+}
+
 // newCgroupV2 returns the directory of an empty cgroup of this machine.
 func newCgroupV2(t *testing.T) string {
 	t.Helper()
