@@ -52,8 +52,10 @@ func measureReclaims(b *testing.B, page *report.Page) {
 	section := report.Section{
 		Title: "A reclaim",
 		How: fmt.Sprintf("A container with systemd runs %d pods that ignore SIGTERM, each of which works for 5 ms in 100, and the agent's DaemonSet. %s "+
-			"The pods use the network of the host, so there is no kube-router. The agent polls every 250 ms there. Both control planes share the processors. "+
-			"Each cell has the range of the runs; zombies count as ended.", busyPods, s.programs()),
+			"The pods use the network of the host, so there is no kube-router. The agent polls every 250 ms there. "+
+			"Each cell has the range of the runs; zombies count as ended.\n\n"+
+			"A run misses its budget when the guard and the killed processes wait for the processors, which both control planes share here, unlike on a workstation. "+
+			"This machine has cgroup %s. With v1 the guard lists and signals each process; with v2 one write kills all.", busyPods, s.programs(), cgroupVersion()),
 		Columns: []string{"`java` → Node gone", "`java` → last pod process ended", "Node gone → last pod process ended", "runs"},
 	}
 	s.reclaimed() // fills the caches
@@ -69,6 +71,13 @@ func measureReclaims(b *testing.B, page *report.Page) {
 		What: "clean-up commands of the user, so the kubelet kills the pods, except that of the DaemonSet", Cells: []string{seconds(own.nodeGone), seconds(own.podsDead), "", "1"},
 	})
 	page.Add(section)
+}
+
+func cgroupVersion() string {
+	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err != nil {
+		return "v1"
+	}
+	return "v2"
 }
 
 func (s *environment) reclaimRow(what string, reclaim func() reclaimTimes) report.Row {
