@@ -36,8 +36,7 @@ each_own_pod() {
 }
 
 # raise_priority lets killed processes end, which would wait behind the container runtime and the
-# program of the owner. It has to follow the kill: otherwise the first to end, and those that still
-# work, take the processor from this script. The next start of k0s makes the slice idle again.
+# program of the owner. The next start of k0s makes the slice idle again.
 raise_priority() {
   if [ "$cgroup_root" = kubepods.slice ] || [ "$cgroup_root" = 5spot.slice ]; then
     write_existing 0 "${1%/*}/cpu.idle"
@@ -47,11 +46,12 @@ raise_priority() {
 }
 
 # kill_cgroup kills all processes in a cgroup. Without cgroup.kill it reads them until it finds no new
-# one, because they can fork before they are killed.
+# one, because they can fork before they are killed. They stay idle until they have the signal, or
+# they would take the processor from this script.
 kill_cgroup() {
-  if [ -e "$1/cgroup.kill" ] && echo 1 >"$1/cgroup.kill"; then
-    raise_priority "$1"
-    return
+  if [ -e "$1/cgroup.kill" ]; then
+    raise_priority "$1" # the write needs a lock of the kernel that an idle process may hold
+    echo 1 >"$1/cgroup.kill" && return
   fi
   cgroup=$1
   # The patterns for grep: the PIDs killed so far, and 0, which stands for a process of another PID

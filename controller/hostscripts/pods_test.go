@@ -56,7 +56,7 @@ last=$1; kill_cgroup "$0"`
 	})
 }
 
-func TestKillCgroup_RaisesPriorityOnlyAfterTheKill(t *testing.T) {
+func TestKillCgroup_RaisesPriorityAfterSignalsButBeforeCgroupKill(t *testing.T) {
 	t.Parallel()
 	const stubs = `
 find() { echo 1000001; }
@@ -67,9 +67,9 @@ kill_cgroup "$0"`
 		v1, v2 := newHost(t, path), newHost(t, path)
 		_, before := v1.sh(t, "-c", code("pods.sh")+stubs, v1.root)
 		require.Equal(t, "killed\n", before)
-		v2.write(t, "cgroup.kill", "")
+		v2.write(t, "cgroup.kill", "unwritten\n")
 		_, before = v2.sh(t, "-c", code("pods.sh")+stubs, v2.root)
-		require.Equal(t, "1\n", before)
+		require.Equal(t, "unwritten\n", before)
 	})
 }
 
