@@ -51,10 +51,10 @@ func measureReclaims(b *testing.B, page *report.Page) {
 	s.lend("java")
 	section := report.Section{
 		Title: "A reclaim",
-		How: fmt.Sprintf("A container with systemd runs %d pods that ignore SIGTERM, each of which works for 5 ms in 100, and the agent's DaemonSet. %s "+
+		How: fmt.Sprintf("A container with systemd runs %d pods that ignore SIGTERM, each using 5 %% of a processor, and the agent's DaemonSet. %s "+
 			"The pods use the network of the host, so there is no kube-router. The agent polls every 250 ms there. "+
 			"Each cell has the range of the runs; zombies count as ended.\n\n"+
-			"A run misses its budget when the guard and the killed processes wait for the processors, which both control planes share here, unlike on a workstation. "+
+			"A run misses its budget when the guard and the killed processes wait for the processors, which both control planes share here. "+
 			"This machine has cgroup %s. With v1 the guard lists and signals each process; with v2 one write kills all.", busyPods, s.programs(), cgroupVersion()),
 		Columns: []string{"`java` → Node gone", "`java` → last pod process ended", "Node gone → last pod process ended", "runs"},
 	}
@@ -68,7 +68,7 @@ func measureReclaims(b *testing.B, page *report.Page) {
 	s.lendAgain()
 	own := s.reclaimedByKubelet()
 	section.Rows = append(section.Rows, report.Row{
-		What: "clean-up commands of the user, so the kubelet kills the pods, except that of the DaemonSet", Cells: []string{seconds(own.nodeGone), seconds(own.podsDead), "", "1"},
+		What: "with clean-up commands of the user, the kubelet kills all pods but the agent's", Cells: []string{seconds(own.nodeGone), seconds(own.podsDead), "", "1"},
 	})
 	page.Add(section)
 }
