@@ -16,6 +16,9 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
+// removalLimit is the time after which a removal that has not deleted its Node counts as stuck.
+const removalLimit = 10 * time.Second
+
 // orphan is a lent Node without a Machine.
 type orphan struct {
 	node *childcluster.Node
@@ -37,11 +40,11 @@ func (o *orphan) isDueSoon() bool {
 	return o.unmounts || ownerLeaves
 }
 
-// isBeingRemoved reports whether an emergency removal of this Node is under way. That deletes Node
-// and Machine in parallel, so the Machine can be gone first. Repeating its deletes would load the
-// API server and delay other removals.
-func (o *orphan) isBeingRemoved() bool {
-	if o.owner == nil {
+// isBeingRemoved reports whether the Node is left to its emergency removal. That deletes Node and
+// Machine in parallel, so the Machine can be gone first. Repeating its deletes would load the API
+// server and delay other removals.
+func (o *orphan) isBeingRemoved(now time.Time) bool {
+	if o.owner == nil || now.Sub(o.since) >= removalLimit {
 		return false
 	}
 	removal := o.owner.Status.RemovalUnderWay()

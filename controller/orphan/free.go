@@ -25,7 +25,7 @@ func (r *Reconciler) freeOrphans(ctx context.Context, key childcluster.ClusterKe
 	}
 	var group errgroup.Group
 	for _, o := range seen.orphans {
-		if !o.isBeingRemoved() {
+		if !o.isBeingRemoved(r.Now()) {
 			group.Go(func() error { return r.freeWhenDue(ctx, key, child, o) })
 		}
 	}

@@ -27,6 +27,8 @@ type fixture struct {
 	cluster *unstructured.Unstructured
 	node    *corev1.Node
 	others  []client.Object
+	// pause is the time between two reconciles.
+	pause time.Duration
 }
 
 func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
@@ -62,6 +64,10 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 		"its request is being handled":                    {requestDuring(v1alpha1.Removal{NodeUID: "n-1"}), true, time.Second},
 		"its removal has failed to delete it":             {change: requestDuring(v1alpha1.Removal{NodeUID: "n-1", MachineGoneAt: new(metav1.NewMicroTime(now))})},
 		"a request during the removal of an earlier Node": {change: requestDuring(v1alpha1.Removal{NodeUID: "n-0"})},
+		"its removal is stuck": {change: func(f *fixture) {
+			requestDuring(v1alpha1.Removal{NodeUID: "n-1"})(f)
+			f.pause = removalLimit
+		}, retry: time.Second},
 
 		"paused Cluster":          {func(f *fixture) { f.cluster.Object["spec"] = map[string]any{"paused": true} }, true, checkInterval},
 		"no Cluster":              {func(f *fixture) { f.cluster.SetName("another") }, true, checkInterval},
@@ -84,12 +90,14 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 			children.Connect(childcluster.Key(f.sm), child, child)
 			counted, err := metrics.New(prometheus.NewRegistry(), time.Now)
 			require.NoError(t, err)
+			now := now
 			r := &Reconciler{Client: management, Live: management, Children: children.Cache, Version: capi.V1Beta2, Metrics: counted, Now: func() time.Time { return now }}
 
 			var result ctrl.Result
 			for range 2 { // the deletion of the Node is a watch event
 				result, err = r.Reconcile(t.Context(), ctrl.Request{NamespacedName: types.NamespacedName(childcluster.Key(f.sm))})
 				require.NoError(t, err)
+				now = now.Add(f.pause)
 			}
 			require.Equal(t, tt.retry, result.RequeueAfter)
 			require.Equal(t, tt.stays, child.Get(t.Context(), client.ObjectKeyFromObject(f.node), f.node) == nil)
