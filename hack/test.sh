@@ -41,6 +41,9 @@ record() {
   [[ $1 -eq 0 || $2 == *' '[1-9]*' failed, '* ]] || echo '0 passed, 1 failed, 0 skipped' >>"$work/totals"
 }
 
+# await counts a run in the background as failed if it was killed.
+await() { wait $! || record 1 '0 passed, 0 failed, 0 skipped'; }
+
 run_bats() {
   local total
   total=$(bats/run.sh)
@@ -53,7 +56,7 @@ quick() {
   echo "Compiling and running the tests. Each package prints a line when it ends."
   run_bats &
   run pkgname -skip="^($slow)\$" -p="$(($(nproc) + 2))" ./internal/version ./test/integration ./test/scenarios ./controller/hostscripts ./...
-  wait
+  await
   echo
   echo "Left out; \`make test-slow\` runs these, as root:"
   rows | cut -f 3 | sed 's/^/  - /'
@@ -68,7 +71,7 @@ slow() {
   run testname -run=^TestWorkstation_ ./test/e2e
   run testname -run="^($slow)\$" -p=2 "${others[@]}" &
   run testname -run="^($slow)\$" -skip=^TestWorkstation_ "${hosts[@]}"
-  wait
+  await
 }
 
 slow=$(slow_names | sort -u | paste -sd '|') || exit
