@@ -35,8 +35,9 @@ each_own_pod() {
   done
 }
 
-# raise_priority lets killed processes end, which would wait behind the container runtime and the
-# program of the owner. The next start of k0s makes the slice idle again.
+# raise_priority raises the CPU priority of a cgroup. Killed processes need the processor to end, and
+# would wait behind the container runtime and the program of the owner. The next start of k0s makes
+# the slice idle again.
 raise_priority() {
   if [ "$cgroup_root" = kubepods.slice ] || [ "$cgroup_root" = 5spot.slice ]; then
     write_existing 0 "${1%/*}/cpu.idle"

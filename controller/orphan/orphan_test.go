@@ -90,7 +90,7 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 			children.Connect(childcluster.Key(f.sm), child, child)
 			counted, err := metrics.New(prometheus.NewRegistry(), time.Now)
 			require.NoError(t, err)
-			now := now
+			now := now // each case advances its own clock
 			r := &Reconciler{Client: management, Live: management, Children: children.Cache, Version: capi.V1Beta2, Metrics: counted, Now: func() time.Time { return now }}
 
 			var result ctrl.Result

@@ -54,7 +54,7 @@ func measureReclaims(b *testing.B, page *report.Page) {
 		How: fmt.Sprintf("A container with systemd runs %d pods that ignore SIGTERM, each using 5 %% of a processor, and the agent's DaemonSet. %s "+
 			"The pods use the network of the host, so there is no kube-router. The agent polls every 250 ms there. "+
 			"Each cell has the range of the runs; zombies count as ended.\n\n"+
-			"A run misses its budget when the guard and the killed processes wait for the processors, which both control planes share here. "+
+			"The likely cause of a missed budget is that the guard and the killed processes share the processors with both control planes. "+
 			"This machine has cgroup %s. With v1 the guard lists and signals each process; with v2 one write kills all.", busyPods, s.programs(), cgroupVersion()),
 		Columns: []string{"`java` → Node gone", "`java` → last pod process ended", "Node gone → last pod process ended", "runs"},
 	}
