@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,10 @@ import (
 const (
 	waitTimeout = 5 * time.Minute
 	poll        = 250 * time.Millisecond
+	// unread is the reason that the agent adds to its mode while any process of this machine is slow
+	// to read. The tests do not control those processes.
+	unread    = "the arguments of some processes cannot be read"
+	connector = `proc-connector( \(` + unread + `\))?`
 )
 
 // owner returns the name of a program that only this test runs.
@@ -123,19 +128,17 @@ func (l *lent) awaitLog(text string) {
 }
 
 func leavesAgainAndAgain(l *lent, command string) {
-	l.await("armed")
 	began := time.Now()
-	sleeper(l.t, command)
+	pid := startByEvent(l.t, l.Workstation, command, l.agent.Log)
 	n := l.await("requested")
 	request, there := reclaim.RequestFrom(n.Annotations, time.Now())
 	require.True(l.t, there)
 	require.Equal(l.t, "process-match: "+command, request.Reason)
 	require.WithinRange(l.t, request.At, began.Truncate(time.Second), time.Now())
-	require.Contains(l.t, n.Annotations[reclaim.AnnotationAgentState], `"mode":"proc-connector"`)
-	l.awaitLog("match.source=exec")
+	require.Regexp(l.t, `"mode":"`+connector+`"`, n.Annotations[reclaim.AnnotationAgentState])
 
 	require.NoError(l.t, l.Clear(l.t.Context())) // the program still runs, so there must be another request
-	l.awaitLog("match.source=sweep")
+	l.awaitLog(fmt.Sprintf("match.pid=%d match.comm=%s match.list=match_commands match.entry=%[2]s match.source=sweep", pid, command))
 	require.Eventually(l.t, func() bool { // the state on the Node may still be the first request's
 		second, there := reclaim.RequestFrom(l.await("requested").Annotations, time.Now())
 		return there && second.At.After(request.At)
@@ -146,7 +149,7 @@ func findsWhatRuns(l *lent, command string) {
 	l.await("armed")
 	sleeper(l.t, command)
 	n := l.await("requested")
-	require.Contains(l.t, n.Annotations[reclaim.AnnotationAgentState], `"mode":"poll (--poll is set)"`)
+	require.Regexp(l.t, `"mode":"poll \(--poll is set(; `+unread+`)?\)"`, n.Annotations[reclaim.AnnotationAgentState])
 	l.awaitLog("match.source=sweep")
 }
 
@@ -195,7 +198,7 @@ func asksByHand(l *lent, _ string) {
 
 	out, err = l.Ask(l.t.Context(), l.binary, "status")
 	require.ErrorContains(l.t, err, "exit status 3")
-	require.Regexp(l.t, `agent: +requested, mode proc-connector, version test`, out)
+	require.Regexp(l.t, `agent: +requested, mode `+connector+`, version test`, out)
 	require.Regexp(l.t, `request: +manual: lunch is over, 20`, out)
 }
 
@@ -221,9 +224,30 @@ func waitsForAWebhook(l *lent, command string) {
 
 // sleeper runs a program of that name. A copy could not be executed while a child of a parallel
 // test has inherited its descriptor, so it is a link.
-func sleeper(t *testing.T, name string) {
+func sleeper(t *testing.T, name string) *os.Process {
 	t.Helper()
 	link := filepath.Join(t.TempDir(), name)
 	require.NoError(t, os.Symlink("/bin/sleep", link))
-	proctest.Start(t, link, link, "3600")
+	return proctest.Start(t, link, link, "3600")
+}
+
+// startByEvent runs a program that the agent finds by the kernel's event, and returns its PID once
+// the request is stored. A sweep in progress can find the program first; it is then started again.
+func startByEvent(t *testing.T, w *workstation.Workstation, name string, log func() string) int {
+	t.Helper()
+	for range 10 {
+		require.NoError(t, w.Await(t.Context(), "armed"), "%s", later(log))
+		program := sleeper(t, name)
+		require.NoError(t, w.Await(t.Context(), "requested"), "%s", later(log))
+		match := regexp.MustCompile(fmt.Sprintf(`match\.pid=%d .*match\.source=(exec|sweep)`, program.Pid))
+		require.Eventually(t, func() bool { return match.MatchString(log()) }, waitTimeout, poll, "%s", later(log))
+		if match.FindStringSubmatch(log())[1] == "exec" {
+			return program.Pid
+		}
+		require.NoError(t, program.Kill())
+		_, _ = program.Wait()
+		require.NoError(t, w.Clear(t.Context()))
+	}
+	require.FailNow(t, "only sweeps find the program", log())
+	return 0
 }

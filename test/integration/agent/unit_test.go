@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -43,13 +44,12 @@ func testUnit(t *testing.T, cp *controlplane.ControlPlane, binary string) {
 	require.NoError(t, w.Match("unit-owner"))
 	_, err = w.Register(t.Context())
 	require.NoError(t, err)
-	m.awaitStatus("armed: 1 commands, 0 argument substrings; proc-connector; Node unit")
+	m.awaitStatus("armed: 1 commands, 0 argument substrings; " + connector + "; Node unit")
 	require.Equal(t, "1", m.show("NRestarts"))
 
 	t.Log("The unit's restrictions do not keep the kernel's process events from the agent")
-	sleeper(t, "unit-owner")
+	startByEvent(t, w, "unit-owner", m.log)
 	m.awaitStatus("requested: process-match: unit-owner")
-	require.Contains(t, m.log(), "match.source=exec")
 
 	m.must("stop", unit)
 	require.Equal(t, "inactive", m.show("ActiveState"), "the unit must not fail or be killed after the timeout")
@@ -114,10 +114,11 @@ func (m *manager) log() string {
 	return string(text)
 }
 
-func (m *manager) awaitStatus(text string) {
+func (m *manager) awaitStatus(pattern string) {
 	m.t.Helper()
-	require.Eventually(m.t, func() bool { return strings.Contains(m.show("StatusText"), text) }, waitTimeout, poll,
-		"want %q in the status; the log:\n%s", text, later(m.log))
+	want := regexp.MustCompile(pattern)
+	require.Eventually(m.t, func() bool { return want.MatchString(m.show("StatusText")) }, waitTimeout, poll,
+		"want %q in the status; the log:\n%s", pattern, later(m.log))
 }
 
 // stop ends the manager and removes its cgroups.
