@@ -31,10 +31,9 @@ func TestCase48_ExplainAgreesWithTheAgent(t *testing.T) {
 	require.NoError(t, os.WriteFile(config, []byte("match_commands = ['victoria-metrics-prod']\n"), 0o644))
 
 	for name, fires := range map[string]bool{program: true, "renamed": false} {
-		owner := &exec.Cmd{Path: program, Args: []string{name, "600"}, SysProcAttr: &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65533, Gid: 65533}}}
-		require.NoError(t, owner.Start())
-		t.Cleanup(func() { _ = owner.Process.Kill(); _ = owner.Wait() })
-		t.Setenv("EXPLAIN", strconv.Itoa(owner.Process.Pid)+" "+config)
+		otherUser := &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65533, Gid: 65533}}
+		owner := proctest.StartCommand(t, &exec.Cmd{Path: program, Args: []string{name, "600"}, SysProcAttr: otherUser})
+		t.Setenv("EXPLAIN", strconv.Itoa(owner.Pid)+" "+config)
 		answers := []string{
 			answer(proctest.RunInNamespaces(t, "TestExplainOnce", 0)),
 			answer(proctest.RunAsNobody(t, "TestExplainOnce")),

@@ -49,12 +49,14 @@ func TestCase49_AProgramThatRenamesItself(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())
 	defer func() { _ = stdin.Close(); _ = cmd.Wait() }()
-	c, err := Dial(t.Context(), ReceiveBuffer) // after its exec
+	c, err := Dial(t.Context(), ReceiveBuffer)
 	require.NoError(t, err)
 	defer c.Close()
 	_, err = stdin.Write([]byte("\n"))
 	require.NoError(t, err)
-	for next(t, c) != cmd.Process.Pid { // others' come in between
+	for event := (Event{}); event != (Event{PID: cmd.Process.Pid, Renamed: true}); { // others' come in between
+		event, err = c.Next()
+		require.NoError(t, err)
 	}
 }
 

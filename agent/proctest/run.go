@@ -25,7 +25,12 @@ func Copy(t testing.TB, name string) string {
 // Start runs a program until the test ends. argv[0] need not be its path.
 func Start(t testing.TB, path string, argv ...string) *os.Process {
 	t.Helper()
-	cmd := &exec.Cmd{Path: path, Args: argv}
+	return StartCommand(t, &exec.Cmd{Path: path, Args: argv})
+}
+
+// StartCommand is Start for a command with further settings.
+func StartCommand(t testing.TB, cmd *exec.Cmd) *os.Process {
+	t.Helper()
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()

@@ -94,9 +94,15 @@ func (l *lent) join(name, command string, flags ...string) {
 	require.NoError(l.t, l.Match(command))
 	_, err = l.Register(l.t.Context())
 	require.NoError(l.t, err)
+	l.start(flags...)
+	l.t.Cleanup(l.stop)
+}
+
+func (l *lent) start(flags ...string) {
+	l.t.Helper()
+	var err error
 	l.agent, err = l.StartAgent(l.binary, flags...)
 	require.NoError(l.t, err)
-	l.t.Cleanup(l.stop)
 }
 
 // stop checks that the agent exits with 0 after SIGTERM.
@@ -129,13 +135,18 @@ func (l *lent) awaitLog(text string) {
 
 func leavesAgainAndAgain(l *lent, command string) {
 	began := time.Now()
-	pid := startByEvent(l.t, l.Workstation, command, l.agent.Log)
+	pid := startByEvent(l.t, l.Workstation, command, func() string { return l.agent.Log() }, func() {
+		l.stop()
+		require.NoError(l.t, l.Clear(l.t.Context()))
+		l.start()
+	})
 	n := l.await("requested")
 	request, there := reclaim.RequestFrom(n.Annotations, time.Now())
 	require.True(l.t, there)
 	require.Equal(l.t, "process-match: "+command, request.Reason)
 	require.WithinRange(l.t, request.At, began.Truncate(time.Second), time.Now())
 	require.Regexp(l.t, `"mode":"`+connector+`"`, n.Annotations[reclaim.AnnotationAgentState])
+	l.awaitLog("state=requested") // before that, the agent would write the same request again
 
 	require.NoError(l.t, l.Clear(l.t.Context())) // the program still runs, so there must be another request
 	l.awaitLog(fmt.Sprintf("match.pid=%d match.comm=%s match.list=match_commands match.entry=%[2]s match.source=sweep", pid, command))
@@ -156,7 +167,13 @@ func findsWhatRuns(l *lent, command string) {
 func reportsWhatRuns(l *lent, command string) {
 	l.await("armed")
 	added := "new" + command
+	l.stop() // a running agent could handle the program's event after the new entry
 	sleeper(l.t, added)
+	l.start()
+	require.Eventually(l.t, func() bool {
+		_, err := os.Stat(filepath.Join(filepath.Dir(l.Config()), "record.json"))
+		return err == nil
+	}, waitTimeout, poll, "the first sweep does not end")
 	require.NoError(l.t, l.Match(command, added))
 	reported := `"alreadyRunning":["` + added + `"]`
 	l.awaitText(reported)
@@ -165,9 +182,7 @@ func reportsWhatRuns(l *lent, command string) {
 	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: l.Name}}
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:null}}}`, reclaim.AnnotationAgentState))
 	require.NoError(l.t, l.Admin.Patch(l.t.Context(), n, patch)) // so that the next state is that of the new process
-	var err error
-	l.agent, err = l.StartAgent(l.binary)
-	require.NoError(l.t, err)
+	l.start()
 	n = l.awaitText(reported)
 	require.NotContains(l.t, n.Annotations, reclaim.AnnotationRequested)
 
@@ -196,7 +211,10 @@ func asksByHand(l *lent, _ string) {
 	require.NoError(l.t, err, out)
 	require.Contains(l.t, out, "Node "+l.Name+": removal was already requested (manual: lunch is over)\n")
 
-	out, err = l.Ask(l.t.Context(), l.binary, "status")
+	require.Eventually(l.t, func() bool { // the command waits for only five seconds
+		out, err = l.Ask(l.t.Context(), l.binary, "status")
+		return !strings.Contains(out, "no answer from the API server")
+	}, waitTimeout, poll)
 	require.ErrorContains(l.t, err, "exit status 3")
 	require.Regexp(l.t, `agent: +requested, mode `+connector+`, version test`, out)
 	require.Regexp(l.t, `request: +manual: lunch is over, 20`, out)
@@ -232,8 +250,9 @@ func sleeper(t *testing.T, name string) *os.Process {
 }
 
 // startByEvent runs a program that the agent finds by the kernel's event, and returns its PID once
-// the request is stored. A sweep in progress can find the program first; it is then started again.
-func startByEvent(t *testing.T, w *workstation.Workstation, name string, log func() string) int {
+// the request is stored. If a sweep finds the program first, it calls reset and tries again. reset has
+// to clear the request and restart the agent, so that its first subscription is the one that is tested.
+func startByEvent(t *testing.T, w *workstation.Workstation, name string, log func() string, reset func()) int {
 	t.Helper()
 	for range 10 {
 		require.NoError(t, w.Await(t.Context(), "armed"), "%s", later(log))
@@ -246,7 +265,7 @@ func startByEvent(t *testing.T, w *workstation.Workstation, name string, log fun
 		}
 		require.NoError(t, program.Kill())
 		_, _ = program.Wait()
-		require.NoError(t, w.Clear(t.Context()))
+		reset()
 	}
 	require.FailNow(t, "only sweeps find the program", log())
 	return 0

@@ -48,7 +48,11 @@ func testUnit(t *testing.T, cp *controlplane.ControlPlane, binary string) {
 	require.Equal(t, "1", m.show("NRestarts"))
 
 	t.Log("The unit's restrictions do not keep the kernel's process events from the agent")
-	startByEvent(t, w, "unit-owner", m.log)
+	startByEvent(t, w, "unit-owner", m.log, func() {
+		m.must("stop", unit)
+		require.NoError(t, w.Clear(t.Context()))
+		m.must("start", unit)
+	})
 	m.awaitStatus("requested: process-match: unit-owner")
 
 	m.must("stop", unit)
