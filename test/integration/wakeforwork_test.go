@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
@@ -162,12 +163,13 @@ func TestWakeForWork_OpensAndClosesSchedulesInSteps(t *testing.T) {
 	}
 }
 
+// It does not run in parallel, because other tests use the names of the samples.
 func TestSamples_MachinesAreValid(t *testing.T) {
-	newEnvironment(t)
+	controlplane.Require(t)
 	files, err := filepath.Glob("../../deploy/samples/scheduledmachine*.yaml")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
 	for _, file := range files {
-		kubectl(t, shared.Management, "apply --dry-run=server -f deploy/samples/"+filepath.Base(file))
+		kubectl(t, shared.Management, "create --dry-run=server -f deploy/samples/"+filepath.Base(file))
 	}
 }
