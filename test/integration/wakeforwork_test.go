@@ -163,7 +163,7 @@ func TestWakeForWork_OpensAndClosesSchedulesInSteps(t *testing.T) {
 	}
 }
 
-// It does not run in parallel, because other tests use the names of the samples.
+// This test is not parallel, because a parallel test creates ws-1, which is also a sample's name.
 func TestSamples_MachinesAreValid(t *testing.T) {
 	controlplane.Require(t)
 	files, err := filepath.Glob("../../deploy/samples/scheduledmachine*.yaml")

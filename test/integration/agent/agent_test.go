@@ -29,7 +29,8 @@ const (
 	poll        = 250 * time.Millisecond
 	// unread is the reason that the agent adds to its mode while any process of this machine is slow
 	// to read. The tests do not control those processes.
-	unread    = "the arguments of some processes cannot be read"
+	unread = "the arguments of some processes cannot be read"
+	// connector is a regular expression for the mode proc-connector, with or without that reason.
 	connector = `proc-connector( \(` + unread + `\))?`
 )
 
@@ -146,7 +147,7 @@ func leavesAgainAndAgain(l *lent, command string) {
 	require.Equal(l.t, "process-match: "+command, request.Reason)
 	require.WithinRange(l.t, request.At, began.Truncate(time.Second), time.Now())
 	require.Regexp(l.t, `"mode":"`+connector+`"`, n.Annotations[reclaim.AnnotationAgentState])
-	l.awaitLog("state=requested") // before that, the agent would write the same request again
+	l.awaitLog("state=requested") // if cleared earlier, the agent would repeat the first request
 
 	require.NoError(l.t, l.Clear(l.t.Context())) // the program still runs, so there must be another request
 	l.awaitLog(fmt.Sprintf("match.pid=%d match.comm=%s match.list=match_commands match.entry=%[2]s match.source=sweep", pid, command))
@@ -211,7 +212,7 @@ func asksByHand(l *lent, _ string) {
 	require.NoError(l.t, err, out)
 	require.Contains(l.t, out, "Node "+l.Name+": removal was already requested (manual: lunch is over)\n")
 
-	require.Eventually(l.t, func() bool { // the command waits for only five seconds
+	require.Eventually(l.t, func() bool { // status gives up if the API server stalls for 5 s
 		out, err = l.Ask(l.t.Context(), l.binary, "status")
 		return !strings.Contains(out, "no answer from the API server")
 	}, waitTimeout, poll)
@@ -249,9 +250,9 @@ func sleeper(t *testing.T, name string) *os.Process {
 	return proctest.Start(t, link, link, "3600")
 }
 
-// startByEvent runs a program that the agent finds by the kernel's event, and returns its PID once
-// the request is stored. If a sweep finds the program first, it calls reset and tries again. reset has
-// to clear the request and restart the agent, so that its first subscription is the one that is tested.
+// startByEvent starts a program and returns its PID once its exec event has caused a request. If a
+// sweep finds the program first, startByEvent calls reset and tries again. reset has to clear the
+// request and restart the agent. Otherwise a retry would hide a broken first subscription.
 func startByEvent(t *testing.T, w *workstation.Workstation, name string, log func() string, reset func()) int {
 	t.Helper()
 	for range 10 {
