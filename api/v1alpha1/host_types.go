@@ -30,3 +30,19 @@ const (
 
 // HidesFiles reports whether the value is Files or Full.
 func (i HostIsolation) HidesFiles() bool { return i == HostIsolationFiles || i == HostIsolationFull }
+
+// HostNetworking selects whether the Node shares the host's IP address or has a dedicated one.
+// +kubebuilder:validation:Enum=Shared;Dedicated
+type HostNetworking string
+
+// Values of spec.hostNetworking.
+const (
+	// HostNetworkingShared runs the Node in the network namespace of the host.
+	HostNetworkingShared HostNetworking = "Shared"
+	// HostNetworkingDedicated gives the Node a network namespace, a MAC address and a DHCP lease.
+	HostNetworkingDedicated HostNetworking = "Dedicated"
+)
+
+// MACAddressLabel is on a Node with a dedicated IP. Its value is the Node's MAC address, with hyphens
+// instead of colons. The host reports it, so it is for display only.
+const MACAddressLabel = "5spot.finos.org/mac-address"
