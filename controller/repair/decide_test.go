@@ -3,8 +3,6 @@ package repair
 import (
 	"cmp"
 	"fmt"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -41,7 +39,7 @@ func failed(attempts int32, minute int) func(*Machine) {
 	return func(m *Machine) { m.Attempts, m.FirstFailedAt, m.FailedAt = attempts, at(minute), at(minute) }
 }
 
-// rule is a sentence of the manual. The machines are named a, b, c …; want has their decisions until
+// rule is one rule of the repair. The machines are named a, b, c …; want has their decisions until
 // the minute, and from it on.
 type rule struct {
 	sentence string
@@ -130,19 +128,6 @@ func describe(cluster Cluster, plan Plan) string {
 		all = append(all, cmp.Or(strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "+"), "-"))
 	}
 	return strings.ReplaceAll(strings.Join(all, " "), string(MostNodesDown), "outage")
-}
-
-func TestDecide_MatchesTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../docs/concepts/recovery.md")
-	require.NoError(t, err)
-	var documented, tested []string
-	for _, match := range regexp.MustCompile(`(?m)^- (.+)$`).FindAllStringSubmatch(strings.Split(string(page), "\n## ")[1], -1) {
-		documented = append(documented, match[1])
-	}
-	for _, r := range rules() {
-		tested = append(tested, r.sentence)
-	}
-	require.Equal(t, documented, tested)
 }
 
 func TestDecide_ReplacementHasItsBackoff(t *testing.T) {

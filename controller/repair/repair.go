@@ -1,7 +1,7 @@
 // Package repair decides what happens to the machines of a child cluster that do not work.
 //
 // Decide is a pure function. Package fleet collects its facts, and package scheduledmachine applies
-// its decisions. The manual's page recovery.md has the rules, and TestDecide has a row for each.
+// its decisions. docs/concepts/recovery.md explains the rules, and TestDecide has a row for each.
 package repair
 
 import "time"

@@ -19,7 +19,7 @@ type row struct {
 }
 
 // lifecycle returns the table of states. A new rule is a step in a row, or a new row with its case
-// in decide. docs/concepts/architecture.md has the same table.
+// in decide.
 func (r *Reconciler) lifecycle() map[state]row {
 	return map[state]row{
 		closed:        {v1alpha1.PhaseInactive, v1alpha1.ReasonOutOfSchedule, nil},

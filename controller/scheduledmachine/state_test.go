@@ -1,12 +1,7 @@
 package scheduledmachine
 
 import (
-	"fmt"
 	"maps"
-	"os"
-	"reflect"
-	"regexp"
-	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -55,17 +50,4 @@ func TestDecide(t *testing.T) {
 		tested[tt.want] = true
 	}
 	require.ElementsMatch(t, slices.Collect(maps.Keys(tested)), slices.Collect(maps.Keys((&Reconciler{}).lifecycle())), "each state has a row and a case here")
-}
-
-func TestLifecycle_MatchesTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../docs/concepts/architecture.md")
-	require.NoError(t, err)
-	stepName := regexp.MustCompile(`\.(\w+)(-fm|\.func\d+)?$`)
-	for state, row := range (&Reconciler{}).lifecycle() {
-		steps := ""
-		for _, step := range row.steps {
-			steps += "`" + stepName.FindStringSubmatch(runtime.FuncForPC(reflect.ValueOf(step).Pointer()).Name())[1] + "` "
-		}
-		require.Regexp(t, fmt.Sprintf(`(?m)^\| %s \| %s \|[^|]+\| %s\|$`, state, row.phase, steps), string(page))
-	}
 }

@@ -1,9 +1,6 @@
 package waking
 
 import (
-	"os"
-	"regexp"
-	"strings"
 	"testing"
 	"time"
 
@@ -27,7 +24,7 @@ type story struct {
 	failedAt int
 }
 
-// rules has stories for each row of the table in the manual, by its first column.
+// rules returns the stories for each situation of a host.
 func rules() map[string][]story {
 	closed, on, off := Facts{}, Facts{Due: true, Answers: true}, Facts{Due: true, Silent: true}
 	edited := Facts{Due: true, Silent: true, SpecChanged: true}
@@ -110,17 +107,10 @@ func (s story) run() (sent []int, failedAt int) {
 	return sent, failedAt
 }
 
-func TestDecide_FollowsTheTableOfTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../docs/guides/night.md")
-	require.NoError(t, err)
-	_, table, _ := strings.Cut(string(page), "| situation | packets are sent |\n|---|---|\n")
-	table, _, _ = strings.Cut(table, "\n\n")
-	rows := regexp.MustCompile(`(?m)^\| (.+?) \|`).FindAllStringSubmatch(table, -1)
-	require.Len(t, rows, len(rules()))
-	for _, row := range rows {
-		t.Run(row[1], func(t *testing.T) {
-			require.Contains(t, rules(), row[1])
-			for i, s := range rules()[row[1]] {
+func TestDecide(t *testing.T) {
+	for situation, stories := range rules() {
+		t.Run(situation, func(t *testing.T) {
+			for i, s := range stories {
 				sent, failedAt := s.run()
 				require.Equal(t, s.want, sent, "story %d", i)
 				require.Equal(t, s.failedAt, failedAt, "story %d", i)

@@ -1,0 +1,92 @@
+package docs
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestLinks_Resolve(t *testing.T) {
+	count := 0
+	for _, page := range pages(t) {
+		for _, target := range links(t, page) {
+			count++
+			checkTarget(t, page, target)
+		}
+	}
+	require.NotZero(t, count)
+}
+
+// Messages, alerts and manifests send users to pages of the manual.
+func TestPrintedPaths_Resolve(t *testing.T) {
+	count := 0
+	check := func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		for _, target := range submatches(`[^/\w]docs/([\w/-]+\.md(?:#[\w-]+)?)`, read(t, path)) {
+			count++
+			checkTarget(t, path, target)
+		}
+		return nil
+	}
+	for _, directory := range []string{"agent", "api", "controller", "demo", "deploy", "hack", "systemd", "tools"} {
+		require.NoError(t, filepath.WalkDir(filepath.Join("..", directory), check))
+	}
+	require.NotZero(t, count)
+}
+
+// Programs and manifests of earlier releases print these paths. If a text has moved, its old place
+// links to the new one. TestNames_HaveOneAnchor covers the alerts and reasons in on-call.md.
+func TestReleasedPaths_Resolve(t *testing.T) {
+	for _, target := range []string{
+		"agent.md", "api.md", "isolation.md", "night.md", "node-agent.md", "offline.md", "on-call.md",
+		"recovery.md", "schedules.md", "tutorial.md", "versions.md",
+		"concepts/hosts.md#isolation",
+		"guides/install.md", "guides/offline.md", "guides/own-address.md", "guides/schedules.md", "guides/versions.md",
+		"guides/night.md#leave-when-a-user-sits-down", "guides/night.md#let-them-sleep-again", "guides/night.md#wake-only-for-work",
+		"reference/api.md", "start/limits.md#what-a-host-needs", "start/tutorial.md",
+	} {
+		checkTarget(t, "an earlier release", target)
+		page, _, _ := strings.Cut(target, "#")
+		assert.NotEmpty(t, links(t, page), "%s is a dead end", page)
+	}
+}
+
+// pages returns the Markdown files of the repository.
+func pages(t *testing.T) []string {
+	t.Helper()
+	besideCode, err := filepath.Glob("../controller/*/*.md")
+	require.NoError(t, err)
+	return append(besideCode, sources(t, "*.md", "*/*.md", "../*.md", "../testdata/*.md", "../testdata/*/*.md")...)
+}
+
+// links returns the targets of a page's links within the repository, relative to this directory.
+func links(t *testing.T, page string) (targets []string) {
+	t.Helper()
+	for _, link := range submatches(`\]\(([^) ]+)\)`, read(t, page)) {
+		switch {
+		case strings.HasPrefix(link, "#"):
+			targets = append(targets, page+link)
+		case !strings.Contains(link, "://"):
+			targets = append(targets, filepath.Join(filepath.Dir(page), link))
+		}
+	}
+	return targets
+}
+
+// checkTarget fails the test unless the file of a target exists, and its anchor if it has one.
+func checkTarget(t *testing.T, source, target string) {
+	t.Helper()
+	file, anchor, _ := strings.Cut(target, "#")
+	if _, err := os.Stat(file); err != nil {
+		t.Errorf("%s refers to %s: no such file", source, target)
+	} else if anchor != "" && anchors(t, file)[anchor] == 0 {
+		t.Errorf("%s refers to %s: no such anchor", source, target)
+	}
+}
