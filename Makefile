@@ -143,7 +143,7 @@ fuzz: ## Run each fuzz test for a minute (FUZZTIME)
 
 .PHONY: test-node
 test-node: controlplane-node ## Test real nodes (systemd, containerd, kubelet) one at a time, and print their times; needs root
-	hack/quick.sh go test -count=1 -timeout=90m -parallel=1 -run='$(RUN)' -v ./test/e2e
+	SLOW_TESTS=1 hack/quick.sh go test -count=1 -timeout=90m -parallel=1 -run='$(RUN)' -v ./test/e2e
 
 .PHONY: test-topology
 test-topology: controlplane-node ## Follow the manual with a hosted control plane, from the tutorial to the removal; needs root, K0S, K0SMOTRON and PROGRAMS

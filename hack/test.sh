@@ -1,38 +1,41 @@
 #!/usr/bin/env bash
-# test.sh slow runs the Go tests that slow-tests.tsv selects. test.sh quick runs all others, and the
-# bats tests. Both go on after a failure, and their last line is the total.
+# test.sh MODE [PACKAGE...] runs the tests of the given Go packages, or of all. It continues after a
+# failure, and its last line is the total.
+#
+#   quick   the Go tests that are not marked as slow; without packages, the bats tests too
+#   slow    the Go tests that call slow.Test (test/framework/slow)
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 
 work=$(mktemp -d) || exit
 trap 'rm -rf "$work"' EXIT
+touch "$work/skipped" "$work/totals"
 
-rows() { tail -n +2 hack/slow-tests.tsv; }
+export SLOW_TESTS=0
+slow_mark='slow test (set SLOW_TESTS=1): '
 
-# slow_names prints the names of the slow tests. It fails if a row selects none.
-slow_names() {
-  local files names
-  while IFS=$'\t' read -r files names _; do
-    git grep --untracked -hoP "^func \K($names)(?=\(\w+ \*testing\.T\))" -- "$files" || {
-      echo "hack/slow-tests.tsv: $files has no test $names; correct or delete the row" >&2
-      return 1
+# skipped reads the events of `go test -json`. For each skipped test, it prints the package, the name
+# and the reason, separated by tabs.
+skipped() {
+  awk -F '"' -v OFS='\t' '
+    $14 != "Test" { next }
+    $8 == "output" && match($0, /"Output":" +[^ ]+\.go:[0-9]+: /) {
+      reason[$12, $16] = substr($0, RSTART + RLENGTH)
+      sub(/\\n".*/, "", reason[$12, $16])
     }
-  done < <(rows)
+    $8 == "skip" { print $12, $16, reason[$12, $16] }'
 }
 
-# packages_with PATTERN prints the directories that have a test with such a name.
-packages_with() {
-  git grep --untracked -lE "^func ($1)\(" -- '*_test.go' | sed 's|^|./|; s|/[^/]*$||' | sort -u
-}
-
-# run FORMAT ARGUMENT… runs go test, and records its total.
+# run FORMAT ARGUMENT... runs go test, and records its total. Slow tests that were left out do not
+# count as skipped.
 run() {
-  local events status=0
+  local events skips status=0
   events=$(mktemp -p "$work")
-  go tool -modfile=tools/dev/go.mod gotestsum --format="$1" --format-hide-empty-pkg --jsonfile="$events" \
-    -- -count=1 -vet=off -timeout=60m -parallel="$((3 * $(nproc)))" "${@:2}" || status=1
+  go tool -modfile=tools/dev/go.mod gotestsum --format="$1" --format-hide-empty-pkg --hide-summary=skipped \
+    --jsonfile="$events" -- -count=1 -vet=off -timeout=60m -parallel="$((3 * $(nproc)))" "${@:2}" || status=1
   count() { grep -cE "^\{[^{]*\"Action\":\"$1\",\"Package\":\"[^\"]*\",\"Test\":" "$events"; }
-  record "$status" "$(count pass) passed, $(count fail) failed, $(count skip) skipped"
+  skips=$(($(count skip) - $(skipped <"$events" | tee -a "$work/skipped" | grep -cF "$slow_mark")))
+  record "$status" "$(count pass) passed, $(count fail) failed, $skips skipped"
 }
 
 # record STATUS TOTAL counts a run that has failed without a failed test as one, such as a build.
@@ -41,8 +44,8 @@ record() {
   [[ $1 -eq 0 || $2 == *' '[1-9]*' failed, '* ]] || echo '0 passed, 1 failed, 0 skipped' >>"$work/totals"
 }
 
-# await counts a run in the background as failed if it was killed.
-await() { wait $! || record 1 '0 passed, 0 failed, 0 skipped'; }
+# await PID counts a run in the background as failed if it was killed.
+await() { wait "$1" || record 1 '0 passed, 0 failed, 0 skipped'; }
 
 run_bats() {
   local total
@@ -50,37 +53,65 @@ run_bats() {
   record $? "$total"
 }
 
-# The first package ends within seconds, and then come the slowest. Most tests wait, so more run than
-# there are processors.
+# Most tests wait, so more packages run at once than there are CPUs.
 quick() {
   echo "Compiling and running the tests. Each package prints a line when it ends."
+  run pkgname -p="$(($(nproc) + 2))" "$@"
+}
+
+# The first package ends within seconds, and then come the slowest.
+quick_with_bats() {
   run_bats &
-  run pkgname -skip="^($slow)\$" -p="$(($(nproc) + 2))" ./internal/version ./test/integration ./test/scenarios ./controller/hostscripts ./...
-  await
-  echo
-  echo "Left out; \`make test-slow\` runs these, as root:"
-  rows | cut -f 3 | sed 's/^/  - /'
+  quick ./internal/version ./test/integration ./test/scenarios ./controller/hostscripts ./...
+  await $!
 }
 
-# The emulated workstation runs alone: beside other tests it gets too little processor time to join.
+# list_slow PACKAGE... prints the slow tests in the format of skipped. They identify themselves in a
+# short run of the packages that import the marker.
+list_slow() {
+  local packages
+  go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' "$@" >"$work/imports" || return
+  mapfile -t packages < <(awk '/ .*\/test\/framework\/slow[] ]/ { print $1 }' "$work/imports")
+  ((${#packages[@]})) || return 0
+  if ! go tool -modfile=tools/dev/go.mod gotestsum --hide-summary=skipped --jsonfile="$work/short" \
+    -- -count=1 -vet=off -short "${packages[@]}" >"$work/short.log" 2>&1; then
+    cat "$work/short.log" >&2
+    record 1 '0 passed, 0 failed, 0 skipped'
+  fi
+  skipped <"$work/short" | grep -F "$slow_mark"
+}
+
+# run_slow runs the tests that it reads in the format of skipped.
+run_slow() {
+  local tests packages
+  tests=$(cat)
+  [[ -n $tests ]] || return 0
+  mapfile -t packages < <(cut -f 1 <<<"$tests" | sort -u)
+  SLOW_TESTS=1 run testname -p=2 -run="^($(cut -f 2 <<<"$tests" | paste -sd '|'))\$" "${packages[@]}"
+}
+
+# The reason of a slow test decides when it runs. Tests in QEMU run alone, because an emulated host
+# otherwise gets too little CPU time to join. Tests with systemd mostly wait, so they run beside the rest.
 slow() {
-  local with_hosts='/(e2e|agent|systemd|systemdnode)$' hosts others
-  mapfile -t hosts < <(packages_with "$slow" | grep -E "$with_hosts")
-  mapfile -t others < <(packages_with "$slow" | grep -vE "$with_hosts")
   echo "Compiling and running the slow tests. Each prints a line when it ends."
-  run testname -run=^TestWorkstation_ ./test/e2e
-  run testname -run="^($slow)\$" -p=2 "${others[@]}" &
-  run testname -run="^($slow)\$" -skip=^TestWorkstation_ "${hosts[@]}"
-  await
+  list_slow "${@:-./...}" >"$work/slow"
+  awk -F '\t' '$3 ~ /QEMU/' "$work/slow" | run_slow
+  awk -F '\t' '$3 !~ /QEMU|systemd/' "$work/slow" | run_slow &
+  awk -F '\t' '$3 !~ /QEMU/ && $3 ~ /systemd/' "$work/slow" | run_slow
+  await $!
 }
 
-slow=$(slow_names | sort -u | paste -sd '|') || exit
+# summarize HEADING counts the tests that it reads by their reason.
+summarize() {
+  cut -f 3 | sed "s/^$slow_mark//" | sort | uniq -c | awk -v heading="$1" 'NR == 1 { print "\n" heading } 1'
+}
+
 PATH=$PATH:$(hack/unpack.sh prometheus promtool || echo /usr/bin) # without it, a test is skipped
-# Some tests build released commits.
-[ "$(git rev-parse --is-shallow-repository)" != true ] || git fetch --quiet --unshallow
 case ${1-} in
-  quick) quick ;;
-  slow) slow ;;
-  *) echo 'usage: test.sh quick|slow' >&2 && exit 2 ;;
+  quick) if (($# > 1)); then quick "${@:2}"; else quick_with_bats; fi ;;
+  slow) slow "${@:2}" ;;
+  *) echo 'usage: test.sh quick|slow [PACKAGE...]' >&2 && exit 2 ;;
 esac
+grep -F "$slow_mark" "$work/skipped" | summarize "Left out; \`make test-slow\` runs these, as root:"
+grep -vF "$slow_mark" "$work/skipped" | summarize "Skipped:"
 hack/total.sh <"$work/totals"

@@ -2,7 +2,8 @@
 //
 // A surface is a function that lists facts about a source tree, one per line. testdata has the facts
 // of the released versions, and the working tree must still have each. Additions pass. After a
-// release, add its commit to released.Commits and run `go test ./test/compat -record`.
+// release, add its commit to released.Commits and run
+// `SLOW_TESTS=1 go test ./test/compat -record`.
 package compat
 
 import (
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/test/compat/released"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/table"
 )
 
@@ -25,6 +27,7 @@ var record = flag.Bool("record", false, "write testdata from the released commit
 type surface func(*testing.T, released.Tree) []string
 
 func TestReleased_KeepsWorking(t *testing.T) {
+	slow.Test(t, "builds earlier releases")
 	for name, facts := range map[string]surface{
 		"commands": commands, "exit-codes": exitCodes, "json": jsonFields, "metrics": metrics, "crd": crd, "matching": matching,
 		"config": configs, "names": names, "manifests": manifests, "chart-values": chartValues,
@@ -44,6 +47,7 @@ func TestReleased_KeepsWorking(t *testing.T) {
 }
 
 func TestReleased_GoAPIStaysCompatible(t *testing.T) {
+	slow.Test(t, "builds earlier releases")
 	t.Parallel()
 	apidiff, current := tool(t, "apidiff"), released.Current(t)
 	var broken []table.Row

@@ -12,6 +12,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron/sshhost"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -20,6 +21,7 @@ import (
 // TestJoinCommand_OverSSH runs the check of the host in every way in which k0smotron may run it. A
 // command after it shows whether k0smotron would continue.
 func TestJoinCommand_OverSSH(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	t.Parallel()
 	server := systemdnode.NewSSH(t)
 	n := systemdnode.Boot(t, systemdnode.Options{Name: "ws-1", SSH: server})

@@ -12,6 +12,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/installer"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
 // hostDirectories are the directories that the installer's pod mounts, and the parents that it may
@@ -20,6 +21,7 @@ var hostDirectories = []string{"/usr/local/bin", "/etc", "/var/lib"}
 
 // The steps cover the life of a node in a possible order.
 func TestNodeAgent_OnARealNode(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	t.Parallel()
 	s := newEnvironment(t)
 	s.lend()

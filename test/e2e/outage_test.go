@@ -13,10 +13,12 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
 // The owner gets the host back whatever is down.
 func TestGuard_EndsPodsDuringAnOutage(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	t.Parallel()
 	s, stopController := newEnvironmentForOutages(t)
 	s.runSteps([]step{

@@ -16,6 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/process"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 )
 
@@ -23,6 +24,7 @@ import (
 const stubResolver = "/var/lib/resolve/stub-resolv.conf"
 
 func TestOwnAddress_WithTheSample(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	t.Parallel()
 	s, lan := newHostInOffice(t)
 	before := s.network()

@@ -13,10 +13,12 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
 // TestHostScripts_OverSSH runs k0smotron's real commands for joining and cleaning up a host.
 func TestHostScripts_OverSSH(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	t.Parallel()
 	s := newEnvironment(t)
 	s.runSteps([]step{

@@ -11,6 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -18,6 +19,7 @@ import (
 // a registry. RELEASE is the directory of the release. By default the test builds the files that it
 // needs.
 func TestRelease_LendsAndReclaims(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	t.Parallel()
 	binaries := controlplane.RequireNode(t)
 	dir := os.Getenv("RELEASE")

@@ -12,10 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
 // Workstations are switched off, suspended, and used at times at which they are lent.
 func TestScheduledMachine_HostOffAsleepOrInUse(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	t.Parallel()
 	s := newEnvironment(t)
 	s.runSteps([]step{

@@ -16,11 +16,13 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 	"5spot.finos.org/node-reclaim/test/framework/vm"
 )
 
 func TestWorkstation_IsLeftAsFound(t *testing.T) {
+	slow.Test(t, "boots a workstation in QEMU")
 	t.Parallel()
 	s, workstation := newWorkstation(t, 1)
 	s.onHost("/opt/test/owner.sh")

@@ -21,6 +21,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/controller/manager"
 	"5spot.finos.org/node-reclaim/test/compat/released"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
 const (
@@ -49,9 +50,7 @@ func TestSchema_HasFlagsOfController(t *testing.T) {
 }
 
 func TestChart_RendersInstallManifests(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds kustomize and helm: not run with -short")
-	}
+	slow.Test(t, "builds Helm")
 	t.Parallel()
 	tree := released.Current(t)
 	program := tree.Run(t, "go", "tool", "-modfile=tools/helm/go.mod", "-n", "helm")

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/test/compat/released"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
 // oci has the tested fields of an index, a manifest, a configuration and their descriptors.
@@ -21,6 +22,7 @@ type oci struct {
 }
 
 func TestImage_IsReproducibleAndContainsOnlyTheProgram(t *testing.T) {
+	slow.Test(t, "builds images")
 	t.Parallel()
 	const name = "localhost/5spot-reclaim-agent:v1"
 	dir := released.Tree(t.TempDir())
@@ -62,6 +64,7 @@ func TestImage_IsReproducibleAndContainsOnlyTheProgram(t *testing.T) {
 
 // tools/image is a module of its own, which `go test ./...` leaves out.
 func TestImage_PassesItsOwnTests(t *testing.T) {
+	slow.Test(t, "builds images")
 	t.Parallel()
 	require.Contains(t, released.Current(t).Run(t, "go", "test", "-C", "tools/image", "-count=1", "-v"), "--- PASS: TestPush_")
 }

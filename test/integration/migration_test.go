@@ -3,7 +3,6 @@ package integration
 import (
 	"cmp"
 	"maps"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,7 +17,8 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/compat/released"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -38,6 +38,7 @@ type origin struct {
 
 // It runs the commands of docs/guides/versions.md: from each earlier definition to this one, and back.
 func TestMigration_ThereAndBack(t *testing.T) {
+	slow.Test(t, "migrates from the Rust version and back")
 	changeInstallation(t)
 	t.Cleanup(func() {
 		sh(t, `kubectl --kubeconfig child.kubeconfig delete -f "$ROOT/deploy/node-agent/daemonset.yaml" -n 5spot-system`)
@@ -121,11 +122,7 @@ func (o origin) definition(t *testing.T) string {
 		require.NoError(t, template.Must(template.ParseFiles("testdata/rust-crd.yaml")).Execute(&text, o.version))
 		return text.String()
 	}
-	text, err := exec.Command("git", "show", o.commit+":deploy/crds/5spot.finos.org_scheduledmachines.yaml").Output()
-	if err != nil {
-		controlplane.Unavailable(t, "commit "+o.commit+" is not in this clone: run `git fetch --unshallow`")
-	}
-	return string(text)
+	return released.Checkout(t, o.commit).Read(t, "deploy/crds/5spot.finos.org_scheduledmachines.yaml")
 }
 
 // join creates the objects and the status of a lent machine as an earlier controller did, and returns

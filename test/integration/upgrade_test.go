@@ -21,10 +21,12 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/compat/released"
 	"5spot.finos.org/node-reclaim/test/framework/process"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
 func TestUpgrade_KeepsMachinesAndReclaimsInEveryOrder(t *testing.T) {
+	slow.Test(t, "builds earlier releases")
 	changeInstallation(t)
 	for i, commit := range released.Commits() {
 		t.Run(commit, func(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -44,6 +45,7 @@ const rebooted = `{"status":{"phase":"Failed","containerStatuses":[{"name":"rend
 // kube-controller-manager is real. The test stands in for the scheduler, the CSI driver and the
 // kubelet's volume manager.
 func TestWorkloads_ContinueElsewhere(t *testing.T) {
+	slow.Test(t, "runs a real scheduler")
 	controlplane.RequireNode(t)
 	l, ctx := newEnvironment(t)
 	manager, err := l.Child.StartControllers("job", "statefulset", "persistentvolume-binder", "attachdetach")

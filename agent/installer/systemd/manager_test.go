@@ -15,6 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/installer/systemd"
 	"5spot.finos.org/node-reclaim/agent/installer/systemd/systemdtest"
 	"5spot.finos.org/node-reclaim/agent/proctest"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 )
 
@@ -35,6 +36,7 @@ func TestSystemd_OnARealHost(t *testing.T) {
 		livesALife(t, "/", s)
 		return
 	}
+	slow.Test(t, "boots a host with systemd")
 	n := systemdnode.Boot(t, systemdnode.Options{Name: "manager"})
 	t.Log(n.RunTest(t.Name()))
 }

@@ -8,10 +8,12 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/repair"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 func TestMonth_NoPodsOnceTheInstallerIsDeleted(t *testing.T) {
+	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
 	o := options{Options: sim.Options{Seed: 1, Start: sim.Monday().Truncate(24 * time.Hour)}, machines: 5, days: days}
 	if testing.Short() {

@@ -7,10 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 func TestMonth_KeepsInvariants(t *testing.T) {
+	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
 	o := options{Options: sim.Options{Seed: 1, Faults: true}, machines: 5, days: days}
 	if testing.Short() {
@@ -23,6 +25,7 @@ func TestMonth_KeepsInvariants(t *testing.T) {
 }
 
 func TestMonth_FieldsLendTheNightOfDesktopsThatSuspend(t *testing.T) {
+	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
 	o := options{Options: sim.Options{Seed: 1}, office: office{suspendAfter: 20 * time.Minute, neverClose: 1}, machines: 3, days: 3}
 	require.Zero(t, simulate(t, o).NightLent)
@@ -33,11 +36,13 @@ func TestMonth_FieldsLendTheNightOfDesktopsThatSuspend(t *testing.T) {
 }
 
 func TestMonth_SampleDoesTheWorkWithHalfTheHoursAwake(t *testing.T) {
+	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
 	compareWork(t, 5, 3)
 }
 
 func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
+	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
 	run := func(seed uint64) report {
 		r := simulate(t, options{Options: sim.Options{Seed: seed, Faults: true, Trace: "ws-01"}, machines: 3, days: 3})
@@ -50,9 +55,7 @@ func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
 }
 
 func TestIncident_OwnerIsProtectedAndMachineComesBack(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates hundreds of hours: not run with -short")
-	}
+	slow.Test(t, "simulates days or weeks")
 	for _, i := range incidents() {
 		t.Run(i.name, func(t *testing.T) {
 			t.Parallel()

@@ -34,7 +34,8 @@ func Checkout(t *testing.T, commit string) Tree {
 		if os.Getenv("CI") != "" {
 			stop = t.Fatalf
 		}
-		stop("commit %s is not in this clone (%s): run `git fetch --unshallow`", commit, bytes.TrimSpace(out))
+		t.Logf("git archive: %v: %s", err, bytes.TrimSpace(out))
+		stop("needs the git history (commit %s), which a source archive or shallow clone lacks", commit)
 	}
 	tree.Run(t, "tar", "--extract", "--file=source.tar")
 	edit := []string{"mod", "edit"}

@@ -16,12 +16,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
 func TestDownload(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds setup-envtest")
-	}
+	slow.Test(t, "builds setup-envtest")
 	archive := releaseArchive(t)
 	sum := fmt.Sprintf("%x", sha512.Sum512(archive))
 	for name, tt := range map[string]struct {

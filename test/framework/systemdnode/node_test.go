@@ -15,9 +15,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/agent/proctest"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
 func TestNode_RunsSystemdAndLeavesNoFiles(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	n := Boot(t, Options{Name: "ws-1", Furnish: func(root string) { WriteFiles(t, root, map[string]string{"etc/furnished": "yes"}) }})
 	require.Equal(t, "systemd", n.Run("cat", "/proc/1/comm"))
 	require.Equal(t, "ws-1", n.Run("uname", "-n"))
@@ -44,6 +46,7 @@ func TestNode_RunsSystemdAndLeavesNoFiles(t *testing.T) {
 }
 
 func TestNode_KeepsItsDiskAndCanSleep(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	server := NewSSH(t)
 	n := Boot(t, Options{Name: "ws-1", SSH: server})
 	awaitBanner(t, server, "SSH-2.0")
@@ -75,6 +78,7 @@ func awaitBanner(t *testing.T, server *SSH, want string) {
 }
 
 func TestNode_EndsWithItsProcess(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
 	const asOwner = "TEST_RUN_AS_OWNER"
 	if os.Getenv(asOwner) != "" {
 		fmt.Println(Boot(t, Options{Name: "ws-2"}).Leader())

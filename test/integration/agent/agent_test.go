@@ -21,6 +21,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/proctest"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
@@ -48,6 +49,7 @@ type lent struct {
 }
 
 func TestAgent(t *testing.T) {
+	slow.Test(t, "runs the agent under systemd")
 	proctest.NeedRoot(t)
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	binary, err := workstation.BuildAgent(t.Context(), t.TempDir())
