@@ -11,13 +11,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
-// Exit statuses of the join command that prevent the join.
-const (
-	StatusProgramRuns = 75
-	StatusKept        = 76
-	StatusUnchecked   = 77
-)
-
 // Exit statuses of DownloadCommand and StartedCommand, and of the command with which the sample for
 // an address of the cluster's own gives up.
 const (
@@ -113,7 +106,7 @@ func JoinFiles(join Join) []File {
 	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
 	files := []File{{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode}}
-	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
+	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "firewall.sh", "checks.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
 		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
 	return append(files, File{Path: directory + "/data", Content: data(join, config), Permissions: mode})

@@ -95,13 +95,13 @@ check_isolation() {
     return
   fi
   if [ -n "$obstacle" ]; then
-    refuse "$UNCHECKED" "spec.hostIsolation $isolation needs a mount namespace, but $obstacle; change that, or set Mounts"
+    refuse "$NO_MOUNT_NAMESPACE" "spec.hostIsolation $isolation needs a mount namespace, but $obstacle; change that, or set Mounts"
   fi
   homes=$(homes)
   hidden=$(hidden_directories)
   for needed in "$(values token)" "$(values program)"; do
     if is_hidden "$needed"; then
-      refuse "$UNCHECKED" "spec.hostIsolation $isolation hides $needed from k0s; choose another directory in spec.bootstrapSpec"
+      refuse "$PATH_HIDDEN" "spec.hostIsolation $isolation hides $needed from k0s; choose another directory in spec.bootstrapSpec"
     fi
   done
   printf '%s\n' "$homes" | grep . | while IFS= read -r home; do

@@ -87,11 +87,11 @@ func TestIsolation_IsReportedOrRefusedIfHostLacksIt(t *testing.T) {
 		"old systemd":        {Join{}, "systemctl", "echo systemd 237", 0, "no mount namespace of its own"},
 		"noexec":             {Join{}, "systemctl", "echo '/dev/sda2 /var ext4 rw,noexec 0 0' >proc/mounts; echo systemd 257", 0, "noexec"},
 		"runtime":            {Join{ExternalRuntime: true}, "true", "", 0, "--cri-socket"},
-		"Files, old systemd": {Join{Isolation: "Files"}, "systemctl", "echo systemd 237", StatusUnchecked, "systemd 239"},
-		"Files, runtime":     {Join{Isolation: "Files", ExternalRuntime: true}, "true", "", StatusUnchecked, "--cri-socket"},
-		"Files, k0s in /tmp": {Join{Isolation: "Files", Program: "/tmp/k0s"}, "true", "", StatusUnchecked, "hides /tmp/k0s"},
-		"Full, no nft":       {Join{Isolation: "Full"}, "true", "", StatusUnchecked, "needs the program nft"},
-		"Full, nft fails":    {Join{Isolation: "Full"}, "nft", "exit 1", StatusUnchecked, "needs the program nft"},
+		"Files, old systemd": {Join{Isolation: "Files"}, "systemctl", "echo systemd 237", StatusNoMountNamespace, "systemd 239"},
+		"Files, runtime":     {Join{Isolation: "Files", ExternalRuntime: true}, "true", "", StatusNoMountNamespace, "--cri-socket"},
+		"Files, k0s in /tmp": {Join{Isolation: "Files", Program: "/tmp/k0s"}, "true", "", StatusPathHidden, "hides /tmp/k0s"},
+		"Full, no nft":       {Join{Isolation: "Full"}, "true", "", StatusNoNftables, "needs the program nft"},
+		"Full, nft fails":    {Join{Isolation: "Full"}, "nft", "exit 1", StatusNoNftables, "needs the program nft"},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
 		h.program(t, test.program, test.script)

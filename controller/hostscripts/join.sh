@@ -4,12 +4,17 @@
 # k0smotron tries again later.
 #   75  a program of spec.killIfCommands runs, and the desk is not free
 #   76  /etc/5spot/keep exists
-#   77  the host could not be checked or prepared, or runs on battery
+#   77  the host could not be checked
 #   80 to 83  an attempt has just failed; see start.sh
+#   103 to 118  the causes that are named below
 # Usage: join.sh [ROOT]. ROOT replaces / in tests. The file "data" in the same directory has one
 # value per line, after a key.
 # shellcheck source-path=SCRIPTDIR
 PROGRAM_RUNS=75 KEPT=76 UNCHECKED=77
+ON_BATTERY=103 MEMORY_IN_USE=104 DISK_FULL=105 FIREWALL_AT_RISK=106 FIREWALL_UNTESTED=107
+PORT_IN_USE=108 OTHER_K0S=109 OTHER_KUBELET=110 FOREIGN_FILES=111 RESERVE_TOO_LARGE=112
+NO_MOUNT_NAMESPACE=113 PATH_HIDDEN=114 NO_NFTABLES=115 WRITE_FAILED=116 RESET_FAILED=117
+TOOL_MISSING=118
 here=${0%/*} root=${1-}
 . "$here/clean.sh"
 
@@ -204,12 +209,14 @@ fi
 . "$here/network.sh"
 . "$here/units.sh"
 . "$here/isolation.sh"
+. "$here/firewall.sh"
+. "$here/checks.sh"
 . "$here/prepare.sh"
 . "$here/desk.sh"
 trap withdraw EXIT
 for tool in sed tr readlink timeout awk grep xargs find; do
   if ! command -v $tool >/dev/null; then
-    refuse $UNCHECKED "the program $tool is missing"
+    refuse $TOOL_MISSING "the program $tool is missing"
   fi
 done
 machine=$(values machine)
@@ -221,7 +228,7 @@ reset_left_over
 if [ -e "$root/etc/5spot/keep" ]; then
   refuse $KEPT "/etc/5spot/keep exists; remove it to lend the machine again"
 elif [ ! -w "$root/etc" ]; then
-  refuse $UNCHECKED "/etc cannot be written"
+  refuse $WRITE_FAILED "/etc cannot be written"
 elif [ ! -r "$root/proc/1/comm" ]; then
   refuse $UNCHECKED "the processes in /proc cannot be read"
 fi

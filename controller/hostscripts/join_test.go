@@ -93,7 +93,7 @@ func TestJoin_RefusesWithoutRequiredTool(t *testing.T) {
 		require.NoError(t, os.Remove(filepath.Join(bin, tool)))
 		h := newHost(t, bin)
 		status, output := h.join(t, "idea")
-		require.Equal(t, StatusUnchecked, status, output)
+		require.Equal(t, StatusToolMissing, status, output)
 		require.Contains(t, output, "the program "+tool+" is missing")
 	}
 }
@@ -138,7 +138,7 @@ func TestJoin_KeepsK0sOfOtherMachine(t *testing.T) {
 	h := newLentHost(t, os.Getenv("PATH"))
 	h.write(t, unitPath, strings.Replace(installed, "machine-name=ws-1", "machine-name=ws-11", 1))
 	status, output := h.join(t)
-	require.Equal(t, StatusUnchecked, status, output)
+	require.Equal(t, StatusOtherK0s, status, output)
 	require.Contains(t, output, "k0s of its owner or of another Machine")
 	require.NoFileExists(t, filepath.Join(h.root, "calls"))
 }
@@ -148,7 +148,7 @@ func TestJoin_RefusesIfK0sCannotBeReset(t *testing.T) {
 	h := newLentHost(t, os.Getenv("PATH"))
 	h.program(t, "k0s", "exit 1\n")
 	status, output := h.join(t)
-	require.Equal(t, StatusUnchecked, status, output)
+	require.Equal(t, StatusResetFailed, status, output)
 	require.Contains(t, output, "k0s reset failed")
 }
 
@@ -196,7 +196,7 @@ func TestJoin_ComputesMemoryReserve(t *testing.T) {
 			h.write(t, "proc/meminfo", fmt.Sprintf("MemTotal: %d kB\n", test.gibibytes<<20))
 			status, output := h.joinAs(t, Join{MemoryReserve: test.reserve})
 			if test.want == "" {
-				require.Equal(t, StatusUnchecked, status)
+				require.Equal(t, StatusReserveTooLarge, status)
 				require.Contains(t, output, "spec.memoryReserve 8Gi leaves pods less than")
 				continue
 			}

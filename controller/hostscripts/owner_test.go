@@ -76,19 +76,21 @@ func TestJoin_RefusesWhatWouldHarmOwner(t *testing.T) {
 	t.Parallel()
 	const supply, socket = "sys/class/power_supply/", "0: 00000000000000000000000000000000:280A 00000000000000000000000000000000:0000 0A 0\n"
 	for name, test := range map[string]struct {
-		files map[string]string
-		says  string
+		files  map[string]string
+		says   string
+		status int
 	}{
-		"foreign file":         {map[string]string{"srv/scratch/bin/tool": ""}, "would delete /srv/scratch/bin/tool;"},
-		"foreign file in k0s":  {map[string]string{"var/lib/k0s/backup.tar": ""}, "would delete /var/lib/k0s/backup.tar;"},
-		"files of k0s":         {map[string]string{"var/lib/k0s/images/a.tar": "", "var/lib/k0s/bin/runc": "", "srv/scratch/lost+found/1": ""}, ""},
-		"port":                 {map[string]string{"proc/net/tcp6": socket}, "the kubelet's port 10250"},
-		"connection":           {map[string]string{"proc/net/tcp": "0: 0100007F:280A 0100007F:9C40 06 0\n"}, ""},
-		"battery":              {map[string]string{supply + "BAT0/status": "Discharging\n", supply + "AC/online": "0\n"}, "it runs on battery"},
-		"battery with charger": {map[string]string{supply + "BAT0/status": "Discharging\n", supply + "AC/online": "1\n"}, ""},
-		"mouse":                {map[string]string{supply + "hid/status": "Discharging\n", supply + "hid/scope": "Device\n"}, ""},
-		"USB-C port":           {map[string]string{supply + "ucsi/status": "Discharging\n", supply + "ucsi/scope": "System\n", supply + "ucsi/type": "USB\n"}, ""},
-		"memory":               {map[string]string{"proc/meminfo": "MemTotal: 8388608 kB\nMemAvailable: 600000 kB\n"}, "close some, or set spec.memoryReserve"},
+		"foreign file":         {map[string]string{"srv/scratch/bin/tool": ""}, "would delete /srv/scratch/bin/tool;", StatusForeignFiles},
+		"foreign file in k0s":  {map[string]string{"var/lib/k0s/backup.tar": ""}, "would delete /var/lib/k0s/backup.tar;", StatusForeignFiles},
+		"files of k0s":         {map[string]string{"var/lib/k0s/images/a.tar": "", "var/lib/k0s/bin/runc": "", "srv/scratch/lost+found/1": ""}, "", 0},
+		"port":                 {map[string]string{"proc/net/tcp6": socket}, "the kubelet's port 10250", StatusPortInUse},
+		"connection":           {map[string]string{"proc/net/tcp": "0: 0100007F:280A 0100007F:9C40 06 0\n"}, "", 0},
+		"battery":              {map[string]string{supply + "BAT0/status": "Discharging\n", supply + "AC/online": "0\n"}, "it runs on battery", StatusOnBattery},
+		"battery with charger": {map[string]string{supply + "BAT0/status": "Discharging\n", supply + "AC/online": "1\n"}, "", 0},
+		"mouse":                {map[string]string{supply + "hid/status": "Discharging\n", supply + "hid/scope": "Device\n"}, "", 0},
+		"USB-C port":           {map[string]string{supply + "ucsi/status": "Discharging\n", supply + "ucsi/scope": "System\n", supply + "ucsi/type": "USB\n"}, "", 0},
+		"memory":               {map[string]string{"proc/meminfo": "MemTotal: 8388608 kB\nMemAvailable: 600000 kB\n"}, "close some, or set spec.memoryReserve", StatusMemoryInUse},
+		"small host":           {map[string]string{"proc/meminfo": "MemTotal: 900000 kB\nMemAvailable: 800000 kB\n"}, "set a lower value", StatusReserveTooLarge},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
 		h.touch(t, "srv/scratch/images/a.tar")
@@ -97,7 +99,7 @@ func TestJoin_RefusesWhatWouldHarmOwner(t *testing.T) {
 			h.write(t, path, content)
 		}
 		status, output := h.joinAs(t, Join{Directories: []string{"/srv/link", "/var/lib/k0s"}, Files: []string{"/srv/link/images/a.tar"}, KubeletPort: "10250"})
-		require.Equal(t, test.says != "", status == StatusUnchecked, "%s: %s", name, output)
+		require.Equal(t, test.status, status, "%s: %s", name, output)
 		require.Equal(t, test.says == "", h.has("var/lib/5spot-host"), name)
 		require.Contains(t, output, test.says, name)
 	}
@@ -130,18 +132,21 @@ func TestCleanUp_SparesK0sInOwnersContainer(t *testing.T) {
 func TestJoin_RefusesDirectoriesOfOwnersCluster(t *testing.T) {
 	long(t)
 	t.Parallel()
-	for says, owners := range map[string][]string{
-		"a k0s of its owner":        {"run/k0s/status.sock", "var/lib/k0s/kubelet.conf"}, // started without a service
-		"remove --kubelet-root-dir": {"etc/systemd/system/k3s.service"},
+	for says, test := range map[string]struct {
+		status int
+		owners []string
+	}{
+		"a k0s of its owner":        {StatusOtherK0s, []string{"run/k0s/status.sock", "var/lib/k0s/kubelet.conf"}}, // started without a service
+		"remove --kubelet-root-dir": {StatusOtherKubelet, []string{"etc/systemd/system/k3s.service"}},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
 		join := Join{StandardKubeletDirectory: true}
 		h.lend(t, join)
 		h.cleanUp(t, "ws-1")
-		h.touch(t, owners...)
+		h.touch(t, test.owners...)
 		t.Run(says, func(t *testing.T) {
 			status, output := h.joinAs(t, join)
-			require.Equal(t, StatusUnchecked, status)
+			require.Equal(t, test.status, status)
 			require.Contains(t, output, says)
 		})
 	}

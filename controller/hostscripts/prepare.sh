@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# The functions of join.sh that check whether a join could harm the host, and that change it.
+# The functions of join.sh that change the host.
 
 # withdraw removes what k0smotron has uploaded for a join that is refused. It uploads all of it again
 # for the next attempt.
@@ -24,189 +24,10 @@ reset_left_over() {
   new_files=$(values token && values file && values uploaded)
   printf '%s\n' "$new_files" | copy_files "$root" "$here/kept"
   if ! clean_up; then
-    refuse "$UNCHECKED" "k0s is still installed for an earlier Machine, because k0s reset failed or a volume cannot be unmounted"
+    refuse "$RESET_FAILED" "k0s is still installed for an earlier Machine, because k0s reset failed or a volume cannot be unmounted"
   fi
   printf '%s\n' "$new_files" | copy_files "$here/kept" "$root"
   rm -rf "$here/kept"
-}
-
-# zfs_cache prints the KiB that ZFS gives back on demand, which the kernel does not count as available.
-zfs_cache() {
-  awk '{ bytes[$1] = $3 } END { spare = bytes["size"] - bytes["c_min"]; printf "%d\n", (spare > 0) ? spare / 1024 : 0 }' \
-    "$root/proc/spl/kstat/zfs/arcstats" 2>/dev/null
-}
-
-# reserved_memory prints the memory that pods cannot use. The default covers what is in use, plus a
-# sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
-# not start at all.
-reserved_memory() {
-  awk -v wanted="$(values reserve)" -v cache="$(zfs_cache)" '$1 == "MemTotal:" { total = $2 }
-    $1 == "MemAvailable:" { used = total - $2 - cache + total / 16 }
-    END {
-      size["Mi"] = 1024; size["Gi"] = 1024 * 1024; size["M"] = 1e6 / 1024; size["G"] = 1e9 / 1024; size["%"] = total / 100
-      number = unit = wanted
-      sub(/^[0-9.]*/, "", unit)
-      sub(/[^0-9.]*$/, "", number)
-      reserve = number * size[unit]
-      if (wanted == "") {
-        reserve = (total / 4 > 4 * size["Gi"]) ? total / 4 : 4 * size["Gi"]
-        if (reserve > total * 0.75) reserve = total * 0.75
-        if (reserve < used) reserve = used
-      }
-      if (total - reserve < 256 * size["Mi"]) exit 1
-      printf "%dMi\n", reserve / 1024
-    }' "$root/proc/meminfo"
-}
-
-# k0s_directories prints the directories that k0s reset will delete, without symbolic links.
-k0s_directories() {
-  values k0s-directory | while IFS= read -r path; do
-    path=$(resolved "$root$path")
-    printf '%s\n' "${path#"$root"}"
-  done
-}
-
-# foreign_file DIRECTORY prints a file in it that k0smotron has not uploaded. In the directories that
-# k0s and the kubelet have by default, what has the name of their own files is theirs.
-foreign_file() {
-  case $1 in
-    /var/lib/kubelet) return ;;
-    /var/lib/k0s) own='bin containerd images kubelet* pki worker-profile.yaml' ;;
-    *) own='' ;;
-  esac
-  top=$root$1
-  set --
-  set -f
-  for name in $own; do set -- "$@" -o -path "$top/$name"; done
-  set +f
-  find "$top" \( -name lost+found "$@" \) -prune -o ! -type d -print 2>/dev/null | while IFS= read -r file; do
-    if ! is_uploaded "$file"; then
-      printf '%s\n' "${file#"$root"}"
-      break
-    fi
-  done
-}
-
-# is_uploaded FILE reports whether it is one of the user's files, under any name.
-is_uploaded() {
-  values file | while IFS= read -r path; do resolved "$root$path"; done | grep -qxF "$1"
-}
-
-# on_battery reports whether the host discharges a battery of its own, and not that of a mouse. A
-# USB-C port that powers a device also has the status Discharging.
-on_battery() {
-  if grep -qsx 1 "$root"/sys/class/power_supply/A*/online; then
-    return 1
-  fi
-  for supply in "$root"/sys/class/power_supply/*; do
-    if grep -qsx Discharging "$supply/status" && ! grep -qsxE 'Device|USB' "$supply/scope" "$supply/type"; then
-      return 0
-    fi
-  done
-  return 1
-}
-
-# worker_runs also finds a k0s worker that was started without a service.
-worker_runs() { [ -e "$root/run/k0s/status.sock" ] && [ -e "$root/var/lib/k0s/kubelet.conf" ]; }
-
-# gets_own_network reports whether a file of the user gives k0s a network namespace. systemd before
-# 242 ignores that setting.
-gets_own_network() {
-  grep -qs '^NetworkNamespacePath=/' "$drop_ins"/*.conf && [ "$(systemd_version)" -ge 242 ]
-}
-
-# native_filter prints a table in which nft has made what iptables cannot show. kube-router replaces
-# these tables by what iptables shows, or exits if iptables refuses to.
-native_filter() {
-  system nft list chains | awk '$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2 }
-    table ~ /^ip6? filter$/ && / hook / && (chain !~ /^(INPUT|FORWARD|OUTPUT)$/ || !/ priority (filter|0);/) { print table }'
-  if saved=$(system iptables-save -t filter); then
-    printf '%s\n' "$saved" | sed -n 's/^# Table .*incompatible.*/ip filter/p'
-  elif system nft list table ip filter | grep -qvE '[{}]$| hook |counter packets|^#|^$'; then
-    echo ip filter # each rule of iptables has a counter
-  fi
-} 2>/dev/null
-
-# check_network refuses if the cluster cannot share the network of the host.
-check_network() {
-  port=$(values free-port)
-  if [ -n "$port" ] && is_listening "$port"; then
-    refuse "$UNCHECKED" "a program uses the kubelet's port $port; stop it, or choose another with --profile, or --port in --kubelet-extra-args, in spec.bootstrapSpec"
-  fi
-  table=$(native_filter | head -n 1)
-  if [ -n "$table" ]; then
-    refuse "$UNCHECKED" "kube-router would delete its firewall in the nftables table \"$table\"; rename that table, or give the cluster an address of its own (docs/guides/own-address.md)"
-  fi
-}
-
-# existing PATH prints the innermost directory of a path that exists.
-existing() {
-  path=$root$1
-  while [ ! -d "$path/" ]; do path=${path%/*}; done
-  printf '%s/\n' "$path"
-}
-
-# has_less OPTION DIRECTORY PERCENT NEEDED reports whether less than that share of the space (-Pk) or
-# inodes (-Pi) of a disk would be free. Btrfs has no number of inodes.
-has_less() {
-  system df "$1" "$(existing "$2")" 2>/dev/null |
-    awk -v percent="$3" -v needed="$4" 'NR == 2 && $2 > 0 && $4 - needed < $2 * percent / 100 { low = 1 } END { exit !low }'
-}
-
-# check_disks refuses if the kubelet would take no pod with its default thresholds: 15 percent on the
-# disk with the images, which is the first, and 10 on its own. k0s itself needs up to a GiB.
-check_disks() {
-  percent=15
-  if [ -n "$(values runtime)" ]; then
-    percent=10
-  fi
-  while IFS= read -r directory; do
-    if has_less -Pk "$directory" $percent 1048576 || has_less -Pi "$directory" 5 0; then
-      refuse "$UNCHECKED" "the kubelet would take no pod, because the disk of ${directory:-/} is too full: it needs $percent% of the space plus 1 GiB, and 5% of the inodes; free some, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec"
-    fi
-    percent=10
-  done <<LIST
-$(k0s_directories)
-LIST
-}
-
-# check_host refuses if the cluster or its clean-up would take something from the owner.
-check_host() {
-  if read_unit || [ -n "$(recorded machine)" ] || owner_has_k0s_controller || worker_runs; then
-    refuse "$UNCHECKED" "it has a k0s of its owner or of another Machine; remove that one, or correct the address"
-  fi
-  if [ -n "$(values kubelet-directory)" ] && owner_has_kubernetes; then
-    refuse "$UNCHECKED" "a Kubernetes of its owner uses /var/lib/kubelet; remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"
-  fi
-  if ! gets_own_network; then
-    check_network
-  fi
-  if [ -z "$(values disk-thresholds)" ]; then
-    check_disks
-  fi
-  foreign=$(k0s_directories | while IFS= read -r path; do foreign_file "$path"; done | head -n 1)
-  if [ -n "$foreign" ]; then
-    refuse "$UNCHECKED" "the clean-up would delete $foreign; move it, or give --data-dir and --kubelet-root-dir empty directories"
-  fi
-  if on_battery; then
-    refuse "$UNCHECKED" "it runs on battery"
-  fi
-}
-
-check_uploads() {
-  missing=$(values file | while IFS= read -r file; do [ -e "$root$file" ] || printf '%s ' "$file"; done)
-  if [ -n "$missing" ]; then
-    refuse "$UNCHECKED" "an earlier clean-up has just removed ${missing}and the next attempt uploads it again"
-  fi
-}
-
-reserve_memory() {
-  if reserved_memory >"$here/reserved-memory"; then
-    return
-  elif [ -n "$(values reserve)" ]; then
-    refuse "$UNCHECKED" "spec.memoryReserve $(values reserve) leaves pods less than 256Mi of its memory; set a lower value"
-  fi
-  refuse "$UNCHECKED" "the programs that run on it leave pods less than 256Mi of its memory; close some, or set spec.memoryReserve"
 }
 
 # write_record copies the scripts to the disk, and records the state of the host. Without the name of
@@ -248,20 +69,6 @@ install_units() {
   return 0
 }
 
-# report_firewalls logs what the firewall of the owner does to the cluster. Only he may open it.
-report_firewalls() {
-  ports="the ports of kube-router (179) and the kubelet ($(values port))"
-  if system firewall-cmd --state >/dev/null; then
-    say "firewalld is active. Unless it is set up as in docs/concepts/hosts.md, it blocks the traffic of pods, and $ports"
-  fi
-  if grep -qsiE "^ENABLED=.?yes" "$root/etc/ufw/ufw.conf"; then
-    say "ufw is active. Unless it is set up as in docs/concepts/hosts.md, it blocks $ports"
-  fi
-  if has_old_iptables; then
-    say "Do not save the firewall while this machine is lent: its iptables is older than 1.8.9, and shows rules without their ports"
-  fi
-} </dev/null
-
 prepare_host() {
   check_host
   check_uploads
@@ -269,15 +76,15 @@ prepare_host() {
   check_isolation
   if ! write_record; then
     rm -rf "$record"
-    refuse "$UNCHECKED" "$record cannot be written"
+    refuse "$WRITE_FAILED" "$record cannot be written"
   fi
   if ! prepare_firewall; then
     clean_up
-    refuse "$UNCHECKED" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or set Files"
+    refuse "$NO_NFTABLES" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or set Files"
   fi
   if ! install_units; then
     clean_up
-    refuse "$UNCHECKED" "its units cannot be installed in $units"
+    refuse "$WRITE_FAILED" "its units cannot be installed in $units"
   fi
   eviction_flags >"$here/eviction-flags"
   if ! has_own_network; then

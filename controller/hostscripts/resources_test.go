@@ -37,7 +37,7 @@ func TestJoin_RefusesDiskOnWhichKubeletTakesNoPod(t *testing.T) {
 				require.Zero(t, status, output)
 				return
 			}
-			require.Equal(t, StatusUnchecked, status, output)
+			require.Equal(t, StatusDiskFull, status, output)
 			require.Contains(t, output, "the disk of "+test.refused+" is too full")
 		})
 	}

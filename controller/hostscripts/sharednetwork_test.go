@@ -38,7 +38,7 @@ func TestJoin_RefusesFirewallThatKubeRouterWouldDelete(t *testing.T) {
 				require.Zero(t, status, output)
 				return
 			}
-			require.Equal(t, StatusUnchecked, status, output)
+			require.Equal(t, StatusFirewallAtRisk, status, output)
 			require.Contains(t, output, `firewall in the nftables table "`+test.table+`"`)
 		})
 	}

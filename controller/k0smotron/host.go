@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -61,40 +60,6 @@ func joinCheck(sm *v1alpha1.ScheduledMachine) string {
 		return hash + "-lend-while-locked"
 	}
 	return hash
-}
-
-// JoinRefusalReason is why a host did not join.
-type JoinRefusalReason string
-
-// Reasons of a refusal.
-const (
-	// ProgramRuns means that a program of spec.killIfCommands runs on the host.
-	ProgramRuns JoinRefusalReason = "ProgramRuns"
-	// KeptByOwner means that /etc/5spot/keep exists on the host.
-	KeptByOwner JoinRefusalReason = "KeptByOwner"
-	// HostUnchecked means that the host could not be checked. Its journal has the cause.
-	HostUnchecked JoinRefusalReason = "HostUnchecked"
-	// HostNotWritable means that the check could not be written to the host: a read-only file
-	// system, or a user without sudo.
-	HostNotWritable JoinRefusalReason = "HostNotWritable"
-)
-
-// JoinRefusal returns why a host refused to join, from the failure message of its RemoteMachine.
-// refused is false for any other failure. A user's command that exits with the same status counts
-// as a refusal.
-func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool) {
-	if strings.Contains(failureMessage, "failed to upload file") {
-		return HostNotWritable, true
-	}
-	switch exitStatus(failureMessage) {
-	case hostscripts.StatusProgramRuns:
-		return ProgramRuns, true
-	case hostscripts.StatusKept:
-		return KeptByOwner, true
-	case hostscripts.StatusUnchecked:
-		return HostUnchecked, true
-	}
-	return "", false
 }
 
 // FailureMessage returns k0smotron's message about the last failed attempt to join the host of a

@@ -1,0 +1,27 @@
+package hostscripts
+
+// Exit statuses with which JoinCommand refuses the join. k0smotron reports nothing but the status,
+// so each cause has its own. Those from 103 lie above the statuses of curl, which downloads k0s, and
+// below those of timeout and the shell. The scripts of 1.5.0 and earlier exit with StatusUnchecked
+// in their place.
+const (
+	StatusProgramRuns      = 75
+	StatusKept             = 76
+	StatusUnchecked        = 77
+	StatusOnBattery        = 103
+	StatusMemoryInUse      = 104
+	StatusDiskFull         = 105
+	StatusFirewallAtRisk   = 106
+	StatusFirewallUntested = 107
+	StatusPortInUse        = 108
+	StatusOtherK0s         = 109
+	StatusOtherKubelet     = 110
+	StatusForeignFiles     = 111
+	StatusReserveTooLarge  = 112
+	StatusNoMountNamespace = 113
+	StatusPathHidden       = 114
+	StatusNoNftables       = 115
+	StatusWriteFailed      = 116
+	StatusResetFailed      = 117
+	StatusToolMissing      = 118
+)

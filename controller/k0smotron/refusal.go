@@ -1,0 +1,114 @@
+package k0smotron
+
+import (
+	"slices"
+	"strings"
+
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+)
+
+// JoinRefusalReason is why a host did not join.
+type JoinRefusalReason string
+
+// Reasons of a refusal. Message describes each of them.
+const (
+	ProgramRuns      JoinRefusalReason = "ProgramRuns"
+	KeptByOwner      JoinRefusalReason = "KeptByOwner"
+	HostUnchecked    JoinRefusalReason = "HostUnchecked"
+	OnBattery        JoinRefusalReason = "OnBattery"
+	MemoryInUse      JoinRefusalReason = "MemoryInUse"
+	DiskFull         JoinRefusalReason = "DiskFull"
+	FirewallAtRisk   JoinRefusalReason = "FirewallAtRisk"
+	FirewallUntested JoinRefusalReason = "FirewallUntested"
+	PortInUse        JoinRefusalReason = "PortInUse"
+	OtherK0s         JoinRefusalReason = "OtherK0s"
+	OtherKubelet     JoinRefusalReason = "OtherKubelet"
+	ForeignFiles     JoinRefusalReason = "ForeignFiles"
+	ReserveTooLarge  JoinRefusalReason = "ReserveTooLarge"
+	NoMountNamespace JoinRefusalReason = "NoMountNamespace"
+	PathHidden       JoinRefusalReason = "PathHidden"
+	NoNftables       JoinRefusalReason = "NoNftables"
+	WriteFailed      JoinRefusalReason = "WriteFailed"
+	ResetFailed      JoinRefusalReason = "ResetFailed"
+	ToolMissing      JoinRefusalReason = "ToolMissing"
+	HostNotWritable  JoinRefusalReason = "HostNotWritable"
+)
+
+type refusal struct {
+	// status is the exit status of the join command, or 0 if the command has not run.
+	status  int
+	message string
+}
+
+func refusals() map[JoinRefusalReason]refusal {
+	const seeJournal = ". On the host, the details are in: journalctl -t 5spot-join"
+	return map[JoinRefusalReason]refusal{
+		ProgramRuns: {hostscripts.StatusProgramRuns, "A program of spec.killIfCommands runs on the host. " +
+			"The machine joins when it is closed. On the host, journalctl -t 5spot-join names the process"},
+		KeptByOwner: {hostscripts.StatusKept, "The owner has created /etc/5spot/keep on the host. " +
+			"The machine joins when that file is deleted"},
+		HostUnchecked: {hostscripts.StatusUnchecked, "The check of the host before the join did not pass" + seeJournal},
+		OnBattery: {hostscripts.StatusOnBattery, "The host runs on battery. " +
+			"The machine joins when the host is plugged in"},
+		MemoryInUse: {hostscripts.StatusMemoryInUse, "The owner's programs leave pods less than 256Mi of memory. " +
+			"The machine joins when memory is free"},
+		DiskFull: {hostscripts.StatusDiskFull, "The host's disk is too full for the kubelet to accept pods. " +
+			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
+		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "kube-router would change the host's firewall, which has nftables rules that iptables cannot save and restore. " +
+			"Move those rules to another table, or set spec.hostNetworking to Dedicated" + seeJournal},
+		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router would change its firewall. " +
+			"Install iptables and nftables on the host, or set spec.hostNetworking to Dedicated" + seeJournal},
+		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port. " +
+			"Stop that program, or set --port in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
+		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
+			"Remove that k0s, or correct the address in spec.infrastructureSpec"},
+		OtherKubelet: {hostscripts.StatusOtherKubelet, "Another Kubernetes on the host uses /var/lib/kubelet. " +
+			"Remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"},
+		ForeignFiles: {hostscripts.StatusForeignFiles, "A directory of k0s on the host contains other files, which the clean-up would delete. " +
+			"Move those files, or choose an empty directory in spec.bootstrapSpec" + seeJournal},
+		ReserveTooLarge: {hostscripts.StatusReserveTooLarge, "The memory reserve leaves pods less than 256Mi on the host. " +
+			"Set a lower spec.memoryReserve"},
+		NoMountNamespace: {hostscripts.StatusNoMountNamespace, "spec.hostIsolation needs a mount namespace, which the host cannot provide. " +
+			"Correct the host, or set Mounts" + seeJournal},
+		PathHidden: {hostscripts.StatusPathHidden, "spec.hostIsolation hides a file that k0s needs. " +
+			"Choose another directory in spec.bootstrapSpec" + seeJournal},
+		NoNftables: {hostscripts.StatusNoNftables, "spec.hostIsolation Full needs the program nft and Linux 5.5 or later on the host. " +
+			"Install them, or set Files"},
+		WriteFailed: {hostscripts.StatusWriteFailed, "The join cannot install its files on the host. " +
+			"Make /etc and /var/lib writable" + seeJournal},
+		ResetFailed: {hostscripts.StatusResetFailed, "The k0s of an earlier loan cannot be removed from the host" + seeJournal},
+		ToolMissing: {hostscripts.StatusToolMissing, "The host lacks a standard program that the join needs. " +
+			"Install that program" + seeJournal},
+		HostNotWritable: {0, "The SSH user may not write to the host. " +
+			"A user other than root needs useSudo in spec.infrastructureSpec.spec, and sudo without a password. " +
+			"Try: ssh USER@ADDRESS sudo -n test -w /etc"},
+	}
+}
+
+// JoinRefusal returns why a host refused to join, from the failure message of its RemoteMachine.
+// refused is false for any other failure. A user's command that exits with the same status counts
+// as a refusal.
+func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool) {
+	if strings.Contains(failureMessage, "failed to upload file") {
+		return HostNotWritable, true
+	}
+	status := exitStatus(failureMessage)
+	if status == 0 {
+		return "", false
+	}
+	for name, refusal := range refusals() {
+		if refusal.status == status {
+			return name, true
+		}
+	}
+	return "", false
+}
+
+// NeedsPerson reports whether the refusal lasts until the host or the spec is corrected. The other
+// refusals follow from the owner's use of the host, and end by themselves.
+func (r JoinRefusalReason) NeedsPerson() bool {
+	return r != "" && !slices.Contains([]JoinRefusalReason{ProgramRuns, KeptByOwner, OnBattery, MemoryInUse}, r)
+}
+
+// Message returns the cause and its remedy for an operator. It contains no text from the host.
+func (r JoinRefusalReason) Message() string { return refusals()[r].message }
