@@ -111,8 +111,8 @@ const (
 	ReasonWaitingForBootstrap = "WaitingForBootstrap"
 	// ReasonWaitingForInfrastructure: the infrastructure provider has not set up the host yet.
 	ReasonWaitingForInfrastructure = "WaitingForInfrastructure"
-	// ReasonHostRefuses: the host does not join now, because a program of spec.killIfCommands runs on
-	// it or its owner has created /etc/5spot/keep.
+	// ReasonHostRefuses: the host does not join now, for example because a program of
+	// spec.killIfCommands runs on it or its owner has created /etc/5spot/keep. See also ReasonHostUnfit.
 	ReasonHostRefuses = "HostRefuses"
 	// ReasonWaitingForNode: the host is set up, and its Node has not registered yet.
 	ReasonWaitingForNode = "WaitingForNode"

@@ -1,0 +1,11 @@
+package v1alpha1
+
+// ConditionAwaitingProgress, present while true: the machine waits, and neither its owner, a host
+// that is off nor an operator's setting explains the wait. This is normal while a machine joins or
+// leaves. If it lasts, the machine is reported as needing a person. The reason is ReasonHostUnfit,
+// ReasonAddressInUse, or a reason of Ready, ShuttingDown or AgentReady.
+const ConditionAwaitingProgress = "AwaitingProgress"
+
+// ReasonHostUnfit is the reason of the condition AwaitingProgress while the host refuses to join for a
+// cause that does not end by itself, such as a full disk. Ready then has ReasonHostRefuses.
+const ReasonHostUnfit = "HostUnfit"
