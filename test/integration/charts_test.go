@@ -73,6 +73,7 @@ func TestChart_RendersInstallManifests(t *testing.T) {
 				if strings.HasPrefix(name, "CustomResourceDefinition ") {
 					annotations := object.GetAnnotations()
 					require.Equal(t, "keep", annotations["helm.sh/resource-policy"], "helm uninstall would delete every ScheduledMachine")
+					require.Equal(t, "Prune=false,Delete=false", annotations["argocd.argoproj.io/sync-options"], "so would Argo CD")
 					delete(annotations, "helm.sh/resource-policy")
 					object.SetAnnotations(annotations)
 				}
