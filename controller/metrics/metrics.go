@@ -48,6 +48,7 @@ type Metrics struct {
 	returns                                  prometheus.Counter
 	waiting, failing                         prometheus.Gauge
 	requested, steps                         *prometheus.HistogramVec
+	duration                                 prometheus.Histogram
 	running                                  running
 }
 
@@ -55,6 +56,12 @@ type Metrics struct {
 // below the limit for the deletion of the Node, five seconds.
 func stopwatch() []float64 {
 	return []float64{0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 3, 4, 5, 7.5, 10, 15, 30, 60, 300}
+}
+
+// waitBuckets returns the histogram buckets for an owner's whole wait, in seconds. During an outage or
+// a suspension, that can be hours.
+func waitBuckets() []float64 {
+	return []float64{0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 20, 60, 120, 300, 600, 900, 1200, 1800, 3600, 3 * 3600, 12 * 3600}
 }
 
 // New creates and registers the metrics.
@@ -79,11 +86,13 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 			"Time from a Node's request, by the node's clock, until the controller observed it."),
 		steps: histogram("removal_step_seconds",
 			"Time from when the controller observed the request or the kill switch until a step of the removal was complete, by cause and step.", "cause", "step"),
+		duration: prometheus.NewHistogram(prometheus.HistogramOpts{Namespace: namespace, Name: "reclaim_duration_seconds",
+			Help: "Time from a Node's request, by the node's clock, until the Node was deleted.", Buckets: waitBuckets()}),
 		running: running{now: now, since: map[int64]time.Time{}},
 	}
 	m.zero()
 	for _, collector := range []prometheus.Collector{
-		m.reconciles, m.errors, m.replacements, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.failing, m.requested, m.steps,
+		m.reconciles, m.errors, m.replacements, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.failing, m.requested, m.steps, m.duration,
 	} {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("registering metrics: %w", err)

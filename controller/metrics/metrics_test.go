@@ -57,6 +57,7 @@ func TestSteps_ObservesEachStepOnce(t *testing.T) {
 		require.Zero(t, sum, labels)
 	}
 	require.Equal(t, map[string]float64{"": 2}, sums(t, registry, "fivespot_reclaim_observed_seconds"))
+	require.InDelta(t, 2.2, sums(t, registry, "fivespot_reclaim_duration_seconds")[""], 1e-9)
 	expect(t, registry, "fivespot_requests_total", `
 		# HELP fivespot_requests_total Removal requests of Nodes by outcome: accepted, ignored without spec.killIfCommands, or suspended by --suspend-eject.
 		# TYPE fivespot_requests_total counter

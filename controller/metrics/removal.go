@@ -25,6 +25,9 @@ func (m *Metrics) Steps(before, after *v1alpha1.ScheduledMachineStatus) {
 			m.Request(Accepted)
 			m.requested.WithLabelValues().Observe(max(0, reclaim.ObservedAt.Sub(reclaim.RequestedAt.Time)).Seconds())
 		}
+		if last.NodeDeletedAt == nil && reclaim.NodeDeletedAt != nil {
+			m.duration.Observe(since(reclaim.RequestedAt.Time, reclaim.NodeDeletedAt))
+		}
 		m.newSteps(causeRequest, last, &reclaim.Removal)
 	}
 	if termination := after.Termination; termination != nil {
