@@ -9,6 +9,7 @@ resources:
   - rbac.yaml
   - daemonset.yaml
 # The image that `make image` has built and that you have pushed: see docs/guides/install.md.
+# To set the image in an overlay instead, use deploy/agent as its base.
 images:
   - name: 5spot-reclaim-agent
     newName: localhost/5spot-reclaim-agent

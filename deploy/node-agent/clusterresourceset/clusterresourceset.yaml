@@ -1,4 +1,4 @@
-# To install the agent on a child cluster: kubectl label cluster NAME
+# To install the agent on a child cluster: kubectl label --field-manager=5spot cluster NAME
 # 5spot.finos.org/node-agent=enabled
 apiVersion: addons.cluster.x-k8s.io/v1beta2 # Cluster API before 1.11: v1beta1, with the same fields
 kind: ClusterResourceSet
