@@ -15,7 +15,7 @@ import (
 )
 
 func TestKernel_ReportsAnExec(t *testing.T) {
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	c, err := Dial(t.Context(), ReceiveBuffer)
 	require.NoError(t, err)
 	defer c.Close()
@@ -26,7 +26,7 @@ func TestKernel_ReportsAnExec(t *testing.T) {
 }
 
 func TestNap_EndsAtAnEvent(t *testing.T) {
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	c, err := Dial(t.Context(), ReceiveBuffer)
 	require.NoError(t, err)
 	defer c.Close()
@@ -43,7 +43,7 @@ func TestNap_EndsAtAnEvent(t *testing.T) {
 }
 
 func TestCase49_AProgramThatRenamesItself(t *testing.T) {
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	cmd := exec.Command("/bin/bash", "-c", "read; printf java >/proc/$$/comm; read")
 	stdin, err := cmd.StdinPipe()
 	require.NoError(t, err)
@@ -61,7 +61,7 @@ func TestCase49_AProgramThatRenamesItself(t *testing.T) {
 }
 
 func TestKernel_AnswersAProbe(t *testing.T) {
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	c, err := Dial(t.Context(), ReceiveBuffer)
 	require.NoError(t, err)
 	defer c.Close()
@@ -73,7 +73,7 @@ func TestKernel_AnswersAProbe(t *testing.T) {
 }
 
 func TestClose_EndsAWaitingNext(t *testing.T) {
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	c, err := Dial(t.Context(), ReceiveBuffer)
 	require.NoError(t, err)
 	ended := make(chan error)
@@ -94,7 +94,7 @@ func TestClose_EndsAWaitingNext(t *testing.T) {
 }
 
 func TestDial_EndsWithItsContext(t *testing.T) {
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := Dial(ctx, ReceiveBuffer)
@@ -108,7 +108,7 @@ func TestDial_WithoutConnector(t *testing.T) {
 		t.Log("reason:", err)
 		return
 	}
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	for name, tt := range map[string]struct {
 		namespaces uintptr
 		want       string
