@@ -56,7 +56,7 @@ func (n *network) sh(format string, args ...any) {
 // The controller's pod runs on a node that is in the same subnet as the workstation.
 func TestWake_LeavesItsNodeWithTheSettingOfTheManual(t *testing.T) {
 	proctest.NeedRoot(t)
-	page, err := os.ReadFile("../../docs/guides/night.md")
+	page, err := os.ReadFile("../../docs/guides/wake-on-lan.md")
 	require.NoError(t, err)
 	setting := regexp.MustCompile("sysctl -w [^`]*").FindString(string(page))
 	require.NotEmpty(t, setting)

@@ -1,5 +1,5 @@
 // Package waking decides when a host is sent Wake-on-LAN packets. It does no I/O.
-// docs/guides/night.md explains the rules.
+// docs/guides/wake-on-lan.md explains the rules.
 package waking
 
 import "time"
