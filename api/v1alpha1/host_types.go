@@ -43,6 +43,6 @@ const (
 	HostNetworkingDedicated HostNetworking = "Dedicated"
 )
 
-// MACAddressLabel is on a Node with a dedicated IP. Its value is the Node's MAC address, with hyphens
-// instead of colons. The host reports it, so it is for display only.
+// MACAddressLabel is on a Node with a dedicated IP, and on its Machine and bootstrap object. Its
+// value is the Node's MAC address, with hyphens instead of colons.
 const MACAddressLabel = "5spot.finos.org/mac-address"

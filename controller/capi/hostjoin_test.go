@@ -20,3 +20,14 @@ func TestBootstrap_HostIsolationLimitsDiskAndKeepsHash(t *testing.T) {
 	require.Equal(t, []any{`--kubelet-extra-args="` + hostscripts.CgroupFlags + " " + hostscripts.EvictionFlags + ` --v=2"`}, after.Object["spec"].(map[string]any)["args"])
 	require.False(t, Outdated(before, after))
 }
+
+func TestBootstrap_DedicatedIPReplacesLeftOverObject(t *testing.T) {
+	sm := lent(t, "v1beta2", noSpec, remoteMachine)
+	shared, err := Bootstrap(sm)
+	require.NoError(t, err)
+	sm.Spec.HostNetworking = v1alpha1.HostNetworkingDedicated
+	dedicated, err := Bootstrap(sm)
+	require.NoError(t, err)
+	require.True(t, Outdated(shared, dedicated), "the host would join in the owner's network")
+	require.Equal(t, dedicated.GetLabels()[v1alpha1.MACAddressLabel], Machine(sm, V1Beta2).GetLabels()[v1alpha1.MACAddressLabel])
+}

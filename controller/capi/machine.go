@@ -22,7 +22,7 @@ func Machine(sm *v1alpha1.ScheduledMachine, version Version) *unstructured.Unstr
 		template = &v1alpha1.MachineTemplate{}
 	}
 	machine := newObject(sm, version.MachineKind())
-	machine.SetLabels(merge(template.Labels, machine.GetLabels()))
+	machine.SetLabels(merge(template.Labels, machine.GetLabels(), k0smotron.NetworkLabels(sm)))
 	machine.SetAnnotations(merge(template.Annotations, machine.GetAnnotations(), creationAnnotations(sm)))
 	machine.SetOwnerReferences([]metav1.OwnerReference{ownerReference(sm)})
 	machine.Object["spec"] = machineSpec(sm, version, template.Version)

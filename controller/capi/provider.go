@@ -15,6 +15,9 @@ import (
 
 // Bootstrap builds the bootstrap object. An error names the invalid field of the ScheduledMachine.
 func Bootstrap(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
+	if err := k0smotron.ValidateNetworking(sm); err != nil {
+		return nil, err
+	}
 	object, err := provided(sm, sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
 	if err == nil {
 		k0smotron.ExtendBootstrap(sm, object)
@@ -52,9 +55,13 @@ func provided(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, p
 
 // Outdated reports whether an object was created from another template than wanted. It compares
 // hashes of the templates, because the API server and providers add fields to the objects. An
-// object without a hash is not outdated. The hash does not cover the taints of the registration.
+// object without a hash is not outdated. The hash does not cover the taints of the registration
+// or the dedicated IP, so these are compared separately.
 func Outdated(there, wanted *unstructured.Unstructured) bool {
 	if there.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation] != wanted.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation] {
+		return true
+	}
+	if there.GetLabels()[v1alpha1.MACAddressLabel] != wanted.GetLabels()[v1alpha1.MACAddressLabel] {
 		return true
 	}
 	was, known := there.GetAnnotations()[v1alpha1.TemplateHashAnnotation]

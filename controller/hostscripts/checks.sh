@@ -81,9 +81,12 @@ on_battery() {
 # worker_runs also finds a k0s worker that was started without a service.
 worker_runs() { [ -e "$root/run/k0s/status.sock" ] && [ -e "$root/var/lib/k0s/kubelet.conf" ]; }
 
-# gets_own_network reports whether a file of the user gives k0s a network namespace. systemd before
-# 242 ignores that setting.
+# gets_own_network reports whether spec.hostNetworking or a file of the user gives k0s a network
+# namespace. systemd before 242 ignores such a file.
 gets_own_network() {
+  if [ -n "$(values mac)" ]; then
+    return 0
+  fi
   grep -qs '^NetworkNamespacePath=/' "$drop_ins"/*.conf && [ "$(systemd_version)" -ge 242 ]
 }
 

@@ -11,8 +11,8 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
-// Exit statuses of DownloadCommand and StartedCommand, and of the command with which the sample for
-// an address of the cluster's own gives up.
+// Exit statuses of DownloadCommand and StartedCommand, and of the command with which the sample of
+// 1.5.0 for a dedicated IP gives up.
 const (
 	StatusNoDownload  = 80
 	StatusK0sExits    = 81
@@ -78,6 +78,8 @@ type Join struct {
 	StandardKubeletDirectory bool
 	// Isolation is spec.hostIsolation.
 	Isolation string
+	// MACAddress gives k0s a dedicated IP. If it is empty, k0s shares the network of the host.
+	MACAddress string
 	// ExternalRuntime means that k0s uses a container runtime of the host.
 	ExternalRuntime bool
 	// Program is the path of k0s.
@@ -109,6 +111,7 @@ func JoinFiles(join Join) []File {
 	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "firewall.sh", "checks.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
 		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
+	files = append(files, dedicatedFiles(join)...)
 	return append(files, File{Path: directory + "/data", Content: data(join, config), Permissions: mode})
 }
 
@@ -133,6 +136,7 @@ func data(join Join, config reclaim.Config) string {
 	write("created", join.Created...)
 	write("reserve", join.MemoryReserve)
 	write("isolation", join.Isolation)
+	write("mac", join.MACAddress)
 	write("program", join.Program)
 	write("download", join.Download)
 	write("k0s-directory", join.Directories...)

@@ -39,8 +39,11 @@ write_record() {
   for script in clean files network units guard protect start; do
     cp "$here/$script.sh" "$record" || return 1
   done
+  if [ -n "$(values mac)" ]; then
+    cp "$here/dedicated.sh" "$here/lease.sh" "$record" || return 1
+  fi
   {
-    grep -E '^(token|file|created|clean-up|reserve|isolation|login|port|free-port|program|download) ' "$here/data"
+    grep -E '^(token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download) ' "$here/data"
     printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
     k0s_directories | sed 's/^/directory /'
     if gets_own_network; then
@@ -63,6 +66,9 @@ install_units() {
     install_slice >"$here/cgroup-flags" || return 1
   fi
   install_namespace || return 1
+  if [ -n "$(values mac)" ]; then
+    install_dedicated_ip || return 1
+  fi
   install_protection || return 1
   install_guard || return 1
   limit 20 sync "$record"/* "$drop_ins"/* "$units"/*.slice "$units"/5spot-*.service 2>/dev/null

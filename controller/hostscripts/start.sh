@@ -5,8 +5,9 @@
 #   81  k0s exits
 #   82  k0s exits, and the host has cgroup v1
 #   83  the API server of the cluster does not answer
-#   84  the cluster gets no address of its own; a command of the user reports that
-# Usage: start.sh download|k0s|no-address [ROOT]. ROOT replaces / in tests.
+#   84  the script from the sample of 1.5.0 gets no dedicated IP; stored objects call no-address
+#   85 to 91  the Node gets no dedicated IP; see dedicated.sh
+# Usage: start.sh address|download|k0s|no-address [ROOT]. ROOT replaces / in tests.
 # shellcheck source-path=SCRIPTDIR
 NO_DOWNLOAD=80 K0S_EXITS=81 CGROUP_V1=82 NO_API_SERVER=83 NO_ADDRESS=84
 # Seconds in which k0s gets its credential or exits. After them, only the network is checked.
@@ -38,6 +39,10 @@ is_unreachable() {
   esac
   return 1
 } </dev/null
+
+check_address() {
+  cause=$(sh "$here/dedicated.sh" try) || fail $? "$cause"
+}
 
 # check_download takes seconds where k0smotron's curl would try for a quarter of an hour. A host that
 # has k0s can join without the download.
@@ -78,6 +83,7 @@ check_k0s() {
 }
 
 case $1 in
+  address) check_address ;;
   download) check_download ;;
   k0s) check_k0s ;;
   no-address) fail $NO_ADDRESS "the cluster gets no address of its own" ;;

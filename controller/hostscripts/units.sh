@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Functions for the units of systemd that a lent host has: the slice with the lowest priority, the
-# additions to the service of k0s, the protection and the guard.
+# additions to the service of k0s, the dedicated IP, the protection and the guard.
 drop_ins=$units/k0sworker.service.d
 
 # install_slice creates the slice and prints the flags that put the kubelet and its pods into it.
@@ -82,6 +82,45 @@ stop_slice() {
   remove_cgroup "$@" || true
 }
 
+# install_dedicated_ip makes k0s run in the network namespace of dedicated.sh, or not at all.
+install_dedicated_ip() {
+  cat >"$drop_ins/10-5spot-network.conf" <<UNIT || return 1
+[Unit]
+Requires=5spot-network.service
+After=5spot-network.service
+# Waiting would delay the boot. Instead, lease.sh starts k0s when there is an address.
+ConditionPathExists=/run/5spot-network/bound
+[Service]
+NetworkNamespacePath=/run/5spot-network/namespace
+# The command that kills the pods after k0s must run even if this file is gone.
+BindReadOnlyPaths=-/run/5spot-network/resolv.conf:/etc/resolv.conf
+UNIT
+  cat >"$units/5spot-network.service" <<UNIT
+[Unit]
+Description=Network interface of the cluster to which 5-Spot has lent this machine
+ConditionPathExists=!$record/leaving
+PartOf=k0sworker.service
+StartLimitIntervalSec=0
+[Service]
+ExecStart=/bin/sh $record/dedicated.sh run
+ExecStopPost=-/bin/sh $record/dedicated.sh remove
+SyslogIdentifier=5spot-network
+Restart=on-failure
+RestartSec=3
+TimeoutStopSec=5
+UNIT
+}
+
+# remove_dedicated_ip does not stop the service if the owner has replaced k0s, because systemd would
+# stop that k0s, too. The service then ends by itself when the record is gone.
+remove_dedicated_ip() {
+  if [ "$owner" = "$machine" ]; then
+    system systemctl stop 5spot-network.service
+    system systemctl reset-failed 5spot-network.service
+  fi
+  rm -f "$units/5spot-network.service"
+} 2>/dev/null
+
 # install_protection runs protect.sh before, beside and after k0s. k0s does not start without it, but
 # Requires would also restart k0s with it. Pods end with k0s: its next start has another mount
 # namespace, and a shutdown would wait 90 s for them.
@@ -160,6 +199,9 @@ UNIT
 
 remove_units() {
   hide_plugins
+  if [ -n "$(recorded mac)" ]; then
+    remove_dedicated_ip
+  fi
   if [ "$owner" = "$machine" ] && $installed; then
     each_pod_cgroup remove_cgroup
   fi

@@ -24,7 +24,11 @@ func exitStatus(failureMessage string) int {
 // copied, because it changes with each attempt.
 func ExplainFailure(failureMessage string) string {
 	const withoutInternet = "Without the Internet, set downloadURL or preInstalledK0s in spec.bootstrapSpec.spec"
-	switch status := exitStatus(failureMessage); status {
+	status := exitStatus(failureMessage)
+	if cause := explainAddress(status); cause != "" {
+		return "The Node gets no dedicated IP: " + cause
+	}
+	switch status {
 	case hostscripts.StatusNoDownload:
 		return "k0s cannot be downloaded: the host does not reach the server. " + withoutInternet +
 			". On the host, try: curl -IL https://get.k0s.sh (or the downloadURL)"
@@ -68,9 +72,13 @@ func explainLogin(failureMessage string) string {
 // JoinSpec returns a hash of the fields that decide whether a host can be set up.
 func JoinSpec(sm *v1alpha1.ScheduledMachine) string {
 	spec := sm.Spec
-	data, _ := json.Marshal([]any{ // all of it was JSON
+	fields := []any{
 		specOf(spec.BootstrapSpec), specOf(spec.InfrastructureSpec), spec.HostIsolation, spec.HostPriority, spec.MemoryReserve,
-	})
+	}
+	if isDedicated(sm) { // other machines keep the hash that released versions stored
+		fields = append(fields, spec.HostNetworking)
+	}
+	data, _ := json.Marshal(fields) // all of it was JSON
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:16])
 }

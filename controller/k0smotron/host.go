@@ -89,6 +89,7 @@ func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstr
 	spec := bootstrap.Object["spec"].(map[string]any)
 	join := joinOf(sm, spec)
 	addKubeletFlags(spec, join)
+	addNetworkLabels(sm, bootstrap)
 	var files []any
 	for _, file := range hostscripts.JoinFiles(join) {
 		files = append(files, map[string]any{"path": file.Path, "content": file.Content, "permissions": file.Permissions})
@@ -101,6 +102,9 @@ func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstr
 		spec["files"] = slices.Concat(users, files)
 	}
 	if users, ok := listOf(spec, before); ok {
+		if isDedicated(sm) {
+			users = append(users, hostscripts.AddressCommand)
+		}
 		spec[before] = slices.Concat([]any{hostscripts.JoinCommand}, users, []any{hostscripts.DownloadCommand})
 	}
 	if users, ok := listOf(spec, after); ok {

@@ -33,6 +33,7 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 		Idle:            sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
 		MemoryReserve:   sm.Spec.MemoryReserve,
 		Isolation:       string(sm.Spec.HostIsolation),
+		MACAddress:      macAddress(sm),
 		Program:         fileIn(bootstrap["k0sInstallDir"], "/usr/local/bin", "k0s"),
 		Download:        downloadOf(bootstrap),
 		KubeletPort:     cmp.Or(option(flags, "--port", `[0-9]+`), "10250"),
@@ -106,17 +107,20 @@ func pathsOf(bootstrap map[string]any) []string {
 	return paths
 }
 
-// addKubeletFlags merges the flags for priority, memory and disk with the user's into one argument.
+// addKubeletFlags merges the flags for priority, memory, disk and DNS with the user's into one argument.
 // k0smotron puts its value between double quotes in a shell command. k0s splits it at spaces, and
 // uses the last of several flags with one name.
 func addKubeletFlags(bootstrap map[string]any, join hostscripts.Join) {
 	reserves := join.MemoryReserve == "" || strings.ContainsAny(join.MemoryReserve, "123456789")
 	limitsDisk := v1alpha1.HostIsolation(join.Isolation).HidesFiles()
-	needsFlags := reserves || join.Idle || limitsDisk
+	needsFlags := reserves || join.Idle || limitsDisk || join.MACAddress != ""
 	if _, ok := listOf(bootstrap, "args"); !ok || !needsFlags {
 		return
 	}
 	others, flags := splitArguments(bootstrap)
+	if join.MACAddress != "" {
+		flags = " " + hostscripts.ResolverFlag + flags
+	}
 	if limitsDisk {
 		flags = " " + hostscripts.EvictionFlags + flags
 	}

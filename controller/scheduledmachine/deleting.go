@@ -66,8 +66,8 @@ func (r *Reconciler) finalize(ctx context.Context, s *scope) (wait, error) {
 // deleteOrphans deletes the ScheduledMachine's bootstrap and infrastructure objects that no
 // Machine owns. Those that a Machine owns are deleted by Cluster API.
 func (r *Reconciler) deleteOrphans(ctx context.Context, s *scope) error {
-	bootstrap, bootstrapErr := capi.Bootstrap(s.sm)
-	infrastructure, infrastructureErr := capi.Infrastructure(s.sm)
+	bootstrap, bootstrapErr := capi.BootstrapOf(s.sm, nil)
+	infrastructure, infrastructureErr := capi.InfrastructureOf(s.sm, nil)
 	if bootstrapErr != nil || infrastructureErr != nil {
 		return nil //nolint:nilerr // no object was created from an invalid template
 	}

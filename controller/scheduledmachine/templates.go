@@ -68,7 +68,7 @@ func (r *Reconciler) tryTemplates(ctx context.Context, sm *v1alpha1.ScheduledMac
 	for _, build := range []func(*v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error){capi.Bootstrap, capi.Infrastructure} {
 		object, err := build(sm)
 		if err != nil {
-			return verdict{}, ""
+			return no(v1alpha1.ReasonInvalidSpec, err.Error()), tolerated
 		}
 		err = r.Client.Create(ctx, object.DeepCopy(), client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
 		if client.IgnoreAlreadyExists(err) == nil {

@@ -30,7 +30,7 @@ type office struct{ router, host string }
 
 func newOffice(t testing.TB) office {
 	t.Helper()
-	name := fmt.Sprint("5spot-office-", os.Getpid())
+	name := fmt.Sprint("5spot-office-", os.Getpid(), "-", t.Name())
 	for _, namespace := range []string{name, name + "-host"} {
 		run(t, "ip", "netns", "add", namespace)
 		t.Cleanup(func() { _ = exec.Command("ip", "netns", "delete", namespace).Run() })

@@ -21,6 +21,8 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 		{"DNS", dnsFails},
 		{"firewall", podsEscapeTheFirewall},
 		{"an earlier join", hostLacksItsSpec},
+		{"one address twice", nodesShareAnAddress},
+		{"pasted script", movesFromThePastedScript},
 		{"wake address", wakeAddressIsNoBroadcast},
 		{"few rights", kubeconfigHasFewRights},
 		{"aggregated API", aggregatedAPIFails},

@@ -49,9 +49,9 @@ func withModel(t *testing.T) client.Client {
 	return api
 }
 
-// The sample's script has text that could be taken for a setting of one host.
+// The script in the sample of 1.5.0 has text that could be taken for a setting of one host.
 func TestLend_CopiesTheOwnAddressUnchanged(t *testing.T) {
-	text, err := os.ReadFile("../../deploy/samples/scheduledmachine-own-address.yaml")
+	text, err := os.ReadFile("../../controller/k0smotron/testdata/pasted-script.yaml")
 	require.NoError(t, err)
 	// The fake client does not convert between versions.
 	path := file(t, strings.Replace(string(text), "5spot.finos.org/v1beta1", v1alpha1.GroupVersion.String(), 1))

@@ -23,6 +23,7 @@ const openLimit = 7 * 24 * time.Hour
 // lendOptions are the flags of `lend`.
 type lendOptions struct {
 	from, like, cluster, k0sVersion, duration, dryRun string
+	networking                                        string
 	programs                                          []string
 	sources                                           lend.Sources
 	whileLocked                                       bool
@@ -87,6 +88,7 @@ func (o *lendOptions) addFlags(command *cobra.Command) {
 	flags.StringVar(&o.sources.Mirror, "registry-mirror", "", "URL of a mirror for all registries")
 	flags.StringArrayVar(&o.programs, "programs", nil, "Entries of killIfCommands, for example idea,steam")
 	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend a locked desk; sets returnAfter: 1h")
+	flags.StringVar(&o.networking, "host-networking", "", "IP address of the Node: Shared with the host, or Dedicated")
 	flags.StringVar(&o.duration, "for", "", "Open the schedule now, for example for 1h")
 	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client, or server to validate")
 	flags.Lookup("dry-run").NoOptDefVal = "client"
@@ -143,7 +145,7 @@ func (o *lendOptions) onlyOpens() bool {
 			return false
 		}
 	}
-	return o.duration != "" && o.from+o.like+o.cluster+o.k0sVersion == "" && o.programs == nil && o.sources == lend.Sources{} && !o.whileLocked
+	return o.duration != "" && o.from+o.like+o.cluster+o.k0sVersion+o.networking == "" && o.programs == nil && o.sources == lend.Sources{} && !o.whileLocked
 }
 
 // until returns the end of --for, or zero.

@@ -25,6 +25,9 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 	if err != nil {
 		return model, err
 	}
+	if err := o.setNetworking(model); err != nil {
+		return model, err
+	}
 	err = model.Set(map[string]any{
 		"clusterName":                strings.ToLower(inventory.Clean(o.cluster)),
 		"bootstrapSpec.spec.version": lend.K0sVersion(inventory.Clean(o.k0sVersion)),

@@ -57,7 +57,7 @@ func (c *Checker) addChildren(ctx context.Context, report *Report) {
 	for i := range found {
 		found[i].Check = cmp.Or(found[i].Check, "children")
 	}
-	report.addEach(found, "children", "namespaces", "ports", "dns", "system-pods", "firewall")
+	report.addEach(found, "children", "namespaces", "ports", "node-ips", "dns", "system-pods", "firewall")
 }
 
 // children checks the clusters that machines are lent to or, before the first machine, all.

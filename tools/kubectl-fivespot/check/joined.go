@@ -77,6 +77,7 @@ func (c *Checker) lacking(ctx context.Context, sm *machine, m *unstructured.Unst
 		applies bool
 	}{
 		{"spec.hostIsolation", !sm.Spec.HostIsolation.HidesFiles() || slices.Contains([]string{want["isolation"], string(v1alpha1.HostIsolationFull)}, got["isolation"])},
+		{"spec.hostNetworking", want["mac"] == "" || got["mac"] != ""},
 		{"spec.hostPriority", slices.Contains([]string{"", got["priority"]}, want["priority"])},
 		{"spec.memoryReserve", slices.Contains([]string{"", got["reserve"]}, want["reserve"])},
 	} {

@@ -43,6 +43,7 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 	report.add("hosts", every(func(sm *machine) []Finding { return c.host(ctx, sm) })...)
 	joined := c.joinedHosts(ctx)
 	report.add("isolation", every(func(sm *machine) []Finding { return append(isolation(sm), joined(sm)...) })...)
+	report.add("networking", every(networking)...)
 	report.add("waking", every(waking)...)
 	report.add("machines", every(c.progress)...)
 	report.add("agents", every(c.agent)...)

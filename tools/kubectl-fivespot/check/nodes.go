@@ -24,8 +24,9 @@ const (
 
 // node has the fields of a Node that matter here.
 type node struct {
-	ready    corev1.ConditionStatus
-	podCIDRs []string
+	ready     corev1.ConditionStatus
+	podCIDRs  []string
+	addresses []netip.Addr
 }
 
 func (c cluster) nodes(ctx context.Context) (map[string]node, error) {
@@ -36,7 +37,7 @@ func (c cluster) nodes(ctx context.Context) (map[string]node, error) {
 			return nil, err
 		}
 		for _, n := range page.Items {
-			found := node{ready: corev1.ConditionUnknown, podCIDRs: n.Spec.PodCIDRs}
+			found := node{ready: corev1.ConditionUnknown, podCIDRs: n.Spec.PodCIDRs, addresses: addressesInUse(&n)}
 			for _, condition := range n.Status.Conditions {
 				if condition.Type == corev1.NodeReady {
 					found.ready = condition.Status
@@ -57,6 +58,7 @@ func (c *Checker) running(ctx context.Context, child cluster, machines []*machin
 		return under("system-pods", child.unchecked("Nodes", err))
 	}
 	found := append(child.lostInstaller(ctx, machines), under("dns", child.dns(ctx, nodes, machines, c.Now))...)
+	found = append(found, under("node-ips", c.sharedAddresses(child, nodes, machines))...)
 	return append(found, each(machines, func(sm **machine) []Finding {
 		return about(child.podsOf(ctx, *sm, nodes, c.Now), c.name((*sm).Namespace, (*sm).Name))
 	})...)

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -23,7 +24,7 @@ import (
 // stubResolver is the file to which /etc/resolv.conf links on a host with systemd-resolved.
 const stubResolver = "/var/lib/resolve/stub-resolv.conf"
 
-func TestOwnAddress_WithTheSample(t *testing.T) {
+func TestDedicatedIP_WithTheSample(t *testing.T) {
 	slow.Test(t, "boots a host with systemd")
 	t.Parallel()
 	s, lan := newHostInOffice(t)
@@ -32,8 +33,8 @@ func TestOwnAddress_WithTheSample(t *testing.T) {
 	var leased string
 	s.runSteps([]step{
 		{"without DHCP the join fails with that cause, and leaves the host clean", func(s *environment) {
-			s.lendWith(s.ownAddressSample)
-			s.await("the join has failed", func() bool { return strings.Contains(s.machine().Status.Message, "no address of its own") })
+			s.lendWith(s.likeSample(samples + "/scheduledmachine-own-address.yaml"))
+			s.await("the join has failed", func() bool { return strings.Contains(s.machine().Status.Message, "no dedicated IP: no DHCP server") })
 			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "on br0 no address")
 			s.await("the host is clean", s.lacksOwnAddress) // between two attempts
 			require.Nil(s, s.node())
@@ -44,6 +45,8 @@ func TestOwnAddress_WithTheSample(t *testing.T) {
 			leased = s.nodeAddress()
 			require.GreaterOrEqual(s, netip.MustParseAddr(leased).Compare(netip.MustParseAddr(firstLease)), 0, leased)
 			require.Equal(s, before, s.network())
+			mac := strings.ReplaceAll(s.node().Labels[v1alpha1.MACAddressLabel], "-", ":")
+			require.Contains(s, s.inCluster("ip", "link", "show", "cluster0"), "link/ether "+mac+" ")
 			require.NotEqual(s, "infinity", s.unit("kubepods.slice", "TasksMax"))
 		}},
 		{"k0s keeps its name server when the host replaces its own", (*environment).keepsItsNameServer},
@@ -72,14 +75,29 @@ func TestOwnAddress_WithTheSample(t *testing.T) {
 				return err == nil
 			})
 		}},
-		{"a reclaim leaves nothing", func(s *environment) {
-			s.onHost("systemctl", "start", "owner")
-			s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
-			s.awaitCleanHost()
-			require.True(s, s.lacksOwnAddress())
-			require.Equal(s, before, s.network())
-		}},
+		{"a reclaim leaves nothing", func(s *environment) { s.reclaimRestores(before) }},
 	})
+}
+
+func TestDedicatedIP_WithThePastedScript(t *testing.T) {
+	slow.Test(t, "boots a host with systemd")
+	t.Parallel()
+	s, lan := newHostInOffice(t)
+	before := s.network()
+	lan.startDHCP(t)
+	s.lendWith(s.likeSample("../../controller/k0smotron/testdata/pasted-script.yaml"))
+	s.await("the agent is armed", s.armed)
+	require.Contains(s, s.inCluster("ip", "-4", "address", "show", "cluster0"), " "+s.nodeAddress()+"/24 ")
+	require.Equal(s, before, s.network())
+	s.reclaimRestores(before)
+}
+
+func (s *environment) reclaimRestores(network string) {
+	s.onHost("systemctl", "start", "owner")
+	s.await("the Machine is gone", func() bool { return s.remoteMachine().GetName() == "" })
+	s.awaitCleanHost()
+	require.True(s, s.lacksOwnAddress())
+	require.Equal(s, network, s.network())
 }
 
 // newHostInOffice is newEnvironment with a host that has a LAN and a name server on 127.0.0.53.
@@ -121,16 +139,21 @@ func furnishOffice(t testing.TB, root, api string) {
 	require.NoError(t, os.Symlink(stubResolver, filepath.Join(root, "etc/resolv.conf")))
 }
 
-// ownAddressSample adds the sample's files, commands and arguments to those that the test's host needs.
-func (s *environment) ownAddressSample(spec *v1alpha1.ScheduledMachineSpec) {
+func (s *environment) likeSample(path string) func(*v1alpha1.ScheduledMachineSpec) {
+	return func(spec *v1alpha1.ScheduledMachineSpec) { s.mergeSample(spec, path) }
+}
+
+// mergeSample adds a sample's settings to the commands and arguments that the test's host needs.
+func (s *environment) mergeSample(spec *v1alpha1.ScheduledMachineSpec, path string) {
 	var sample v1alpha1.ScheduledMachine
-	require.NoError(s, yaml.UnmarshalStrict([]byte(read(s, samples+"/scheduledmachine-own-address.yaml")), &sample))
+	require.NoError(s, yaml.UnmarshalStrict([]byte(read(s, path)), &sample))
 	var bootstrap, ofTest map[string]any
 	require.NoError(s, json.Unmarshal(sample.Spec.BootstrapSpec.Spec.Raw, &bootstrap))
 	require.NoError(s, json.Unmarshal(spec.BootstrapSpec.Spec.Raw, &ofTest))
 	for field, name := range map[string]string{"args": "args", "preK0sCommands": "preStartCommands"} {
 		further, _ := ofTest[name].([]any)
-		bootstrap[field] = append(bootstrap[field].([]any), further...)
+		given, _ := bootstrap[field].([]any)
+		bootstrap[field] = slices.Concat(given, further)
 	}
 	// With hostIsolation Full, the cluster gets only the networks that the join has written.
 	bootstrap["preK0sCommands"] = append(bootstrap["preK0sCommands"].([]any), "touch /etc/cni/net.d/10-host.conflist")
@@ -138,7 +161,7 @@ func (s *environment) ownAddressSample(spec *v1alpha1.ScheduledMachineSpec) {
 	raw, err := json.Marshal(bootstrap)
 	require.NoError(s, err)
 	spec.BootstrapSpec, spec.HostIsolation, spec.KillIfCommands = sample.Spec.BootstrapSpec, sample.Spec.HostIsolation, []string{"java"}
-	spec.BootstrapSpec.Spec.Raw = raw
+	spec.BootstrapSpec.Spec.Raw, spec.HostNetworking = raw, sample.Spec.HostNetworking
 }
 
 func (s *environment) keepsItsNameServer() {

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"fmt"
+	"testing"
+)
+
+func nodesShareAnAddress(t *testing.T, i *installation) {
+	report := func(node, address, ready string) {
+		kubectl(t, i.Child, fmt.Sprintf(`patch node %s --subresource=status --type=merge `+
+			`-p {"status":{"addresses":[{"type":"InternalIP","address":"%s"}],"conditions":[{"type":"Ready","status":"%s"}]}}`, node, address, ready))
+	}
+	report("ws-1", "192.0.2.100", "True")
+	report("ws-2", "192.0.2.100", "True")
+	i.finds(t, `error node-ips: several Nodes .* have the address 192.0.2.100.* \[ws-1 ws-2\] => .*kubectl get nodes .*`)
+	report("ws-2", "192.0.2.100", "Unknown") // its host is off, and its lease has expired
+	i.finds(t)
+	report("ws-2", "192.0.2.101", "True")
+	i.finds(t)
+}
+
+func movesFromThePastedScript(t *testing.T, i *installation) {
+	const spec = `-n team-a patch sm ws-1 --type=merge -p {"spec":{"hostNetworking":%s,"bootstrapSpec":{"spec":{"files":%s}}}}`
+	const script = `[{"path":"/etc/5spot-network.sh"}]`
+	kubectl(t, i.Management, fmt.Sprintf(spec, "null", script))
+	i.finds(t, `warning networking: .* \[ws-1\] => .*set spec.hostNetworking to Dedicated.*MAC address will change.*`)
+	kubectl(t, i.Management, fmt.Sprintf(spec, `"Dedicated"`, script))
+	i.finds(t, `error networking: spec.hostNetworking: Dedicated conflicts .* \[ws-1\] => remove those files.*`)
+	kubectl(t, i.Management, fmt.Sprintf(spec, `"Dedicated"`, "null"))
+	i.finds(t, `warning isolation: the lent host lacks spec.hostNetworking, .*`)
+	kubectl(t, i.Management, fmt.Sprintf(spec, "null", "null"))
+}
