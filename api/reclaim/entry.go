@@ -1,6 +1,7 @@
 package reclaim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -39,8 +40,8 @@ func unquote(entry string) string {
 const minSubstringBytes = 3
 
 // ConfigFor returns the configuration for spec.killIfCommands, without the entries that CheckEntry
-// refuses. An entry with '/' or a space inside can only match arguments. An entry under three bytes
-// is only compared with command names. Any other is used for both.
+// refuses. An entry with '/' or a space inside can only match arguments. An entry with NamePrefix,
+// or under three bytes, is only compared with command names. Any other is used for both.
 func ConfigFor(killIfCommands []string) Config {
 	c := emptyConfig()
 	for _, entry := range killIfCommands {
@@ -66,6 +67,9 @@ func Project(killIfCommands []string) Config { return ConfigFor(killIfCommands) 
 // splitEntry returns what an entry of spec.killIfCommands adds to each list, or empty strings. The
 // substring keeps its spaces, because "java " is a way to exclude javac.
 func splitEntry(entry string) (command, substring string) {
+	if name, ok := NameOnly(entry); ok {
+		return name, ""
+	}
 	command, substring = Bare(entry), strings.Trim(entry, invisible)
 	substitution := strings.HasPrefix(entry, "`") && strings.Contains(command, " ") // as in the arguments of a shell
 	if unquote(entry) == command && len(command) >= minSubstringBytes && !substitution {
@@ -84,7 +88,9 @@ func splitEntry(entry string) (command, substring string) {
 func CheckEntry(entry string) error {
 	command, substring := splitEntry(entry)
 	fault := checkSubstring(Bare(entry))
-	switch {
+	switch _, prefixed := NameOnly(entry); {
+	case prefixed:
+		fault = checkName(command)
 	case command != "":
 		fault = checkCommand(command)
 	case fault == "" && substring == "":
@@ -127,14 +133,21 @@ func doubtCommand(s string) string {
 	switch bare := Bare(s); {
 	case strings.ContainsAny(bare, ",;"):
 		return "is one name, not a list; give each program an entry of its own"
-	case strings.Contains(bare, " -") || strings.Contains(bare, " ") && len(bare) > commBytes:
+	case isCommandLine(bare):
 		return "is compared with the name of a program, without arguments; for a command line, use " + keySubstrings
 	case strings.ContainsAny(bare, "*?") || strings.HasPrefix(bare, "^"):
 		return "is compared letter by letter, not as a pattern; give the whole name, or search the arguments for its fixed part"
+	case strings.HasPrefix(bare, "=") || strings.HasPrefix(bare, "!"):
+		return "is taken literally, because entries have no operators; give the name alone"
 	case bare != s:
 		return "also matches without the quotes and blanks around it; remove them"
 	}
 	return ""
+}
+
+// isCommandLine reports whether a name looks like a program with its arguments.
+func isCommandLine(name string) bool {
+	return strings.Contains(name, " -") || strings.Contains(name, " ") && len(name) > commBytes
 }
 
 // doubtSubstring is doubtCommand for match_argv_substrings.
@@ -154,7 +167,12 @@ func doubtSubstring(s string) string {
 func Doubt(entry string) string {
 	command, substring := splitEntry(entry)
 	doubt := doubtCommand(command)
-	if command == "" {
+	switch {
+	case foreignSyntax.MatchString(cmp.Or(command, Bare(entry))):
+		doubt = doubtForeign
+	case isCommandLine(command):
+		doubt = "is compared with the name of a program, without arguments; remove comm: to search the command line"
+	case command == "":
 		doubt = doubtSubstring(substring)
 	}
 	if doubt == "" {

@@ -180,6 +180,9 @@ func (l *loader) addEntry(key, entry string, at *unstable.Node) {
 	if key == keyCommands {
 		doubt = doubtCommand(entry)
 	}
+	if _, prefixed := NameOnly(entry); prefixed {
+		doubt = doubtPrefix
+	}
 	if doubt != "" {
 		l.warn(at, key+": "+about(entry, doubt))
 	}

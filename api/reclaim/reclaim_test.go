@@ -140,6 +140,7 @@ func TestLoad_HashCoversSkippedEntries(t *testing.T) {
 
 func FuzzConfigFor(f *testing.F) {
 	f.Add("java", "it's \"x\"\\")
+	f.Add("comm:my app", "comm:")
 	f.Add("C:\\Games\\Steam.exe", "\x1b[31m\u202e")
 	f.Fuzz(func(t *testing.T, a, b string) {
 		want := ConfigFor([]string{strings.ToValidUTF8(a, "?"), strings.ToValidUTF8(b, "?")})
