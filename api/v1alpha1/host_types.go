@@ -12,7 +12,8 @@ const (
 	HostPriorityNormal HostPriority = "Normal"
 )
 
-// HostIsolation is what the cluster cannot reach on the host.
+// HostIsolation selects how far the cluster is isolated from the host. Each level from Mounts to
+// Full includes the previous one.
 // +kubebuilder:validation:Enum=None;Mounts;Files;Full
 type HostIsolation string
 
@@ -20,11 +21,11 @@ type HostIsolation string
 const (
 	// HostIsolationNone lets the cluster share the mounts and CNI files of the host.
 	HostIsolationNone HostIsolation = "None"
-	// HostIsolationMounts gives the cluster a mount namespace of its own.
+	// HostIsolationMounts gives the cluster its own mount namespace.
 	HostIsolationMounts HostIsolation = "Mounts"
 	// HostIsolationFiles hides home directories, sessions and removable disks.
 	HostIsolationFiles HostIsolation = "Files"
-	// HostIsolationFull keeps the pods on kube-router's bridge from the owner's networks.
+	// HostIsolationFull blocks traffic from pods on kube-router's bridge to the owner's networks.
 	HostIsolationFull HostIsolation = "Full"
 )
 

@@ -77,15 +77,15 @@ const (
 
 // ReplacementStatus is the record of the broken Machines since the machine last worked.
 type ReplacementStatus struct {
-	// attempts is their number. The backoff between two joins grows with it.
+	// attempts is the number of Machines that have failed. The backoff between joins grows with it.
 	Attempts int32 `json:"attempts"`
-	// reason is why the last one was removed: NodeNotReady, AgentNotArmed or AddressInUse.
+	// reason is why the last Machine was removed: NodeNotReady, AgentNotArmed or AddressInUse.
 	Reason string `json:"reason"`
-	// failedAt is when its removal began.
+	// failedAt is when the removal of the last Machine began.
 	FailedAt metav1.Time `json:"failedAt"`
-	// alone is true if the cause seems to be this host, because other machines began to work while it
-	// failed. It then waits for its whole backoff. If false, the backoff ends early when another
-	// machine of the cluster begins to work.
+	// alone is true if the fault seems specific to this host, because other machines began to work
+	// while this one failed. The machine then waits for its whole backoff. If false, the backoff ends
+	// early when another machine of the cluster begins to work.
 	// +optional
 	Alone bool `json:"alone,omitempty"`
 }

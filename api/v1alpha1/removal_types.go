@@ -29,33 +29,32 @@ type ShutdownStatus struct {
 // the Node and the Machine are deleted, so that the removal continues after a restart. After the
 // removal it holds the machine out until it is released.
 type ReclaimStatus struct {
-	// id identifies this removal. It is the value to give the release annotation.
+	// id identifies this removal. To end the hold, set the annotation 5spot.finos.org/release to this
+	// value.
 	ID string `json:"id"`
 
 	Removal `json:",inline"`
 
-	// reason is the reason that the Node gave, cut to 256 printable bytes.
+	// reason is the reason in the Node's request, truncated to 256 printable bytes.
 	// +optional
 	Reason string `json:"reason,omitempty"`
 	// requestedAt is when the agent made the request. If the Node gave no valid time, it is when the
 	// controller observed the request.
 	RequestedAt metav1.MicroTime `json:"requestedAt"`
-	// returnsAt is when the machine is released automatically, with afterReclaim: Return. It then
-	// joins its cluster when the schedule is open and the host does not refuse. Unset once the machine
-	// is released.
+	// returnsAt is when the hold ends if afterReclaim is Return. The machine then rejoins once the
+	// schedule is open and the host does not refuse. The field is cleared when the hold ends.
 	// +optional
 	ReturnsAt *metav1.Time `json:"returnsAt,omitempty"`
 	// scheduleDisabledAt is when the controller disabled the schedule, with afterReclaim:
 	// DisableSchedule.
 	// +optional
 	ScheduleDisabledAt *metav1.MicroTime `json:"scheduleDisabledAt,omitempty"`
-	// releasedAt is when the machine was released to follow its schedule again. Until then it is held
-	// out.
+	// releasedAt is when the hold ended. While this field is unset, the machine is held out.
 	// +optional
 	ReleasedAt *metav1.MicroTime `json:"releasedAt,omitempty"`
 
-	// scheduleDisabledGeneration is metadata.generation after the controller disabled the schedule.
-	// It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
+	// scheduleDisabledGeneration is the value of metadata.generation after the controller disabled the
+	// schedule. It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
 	// +optional
 	ScheduleDisabledGeneration int64 `json:"scheduleDisabledGeneration,omitempty"`
 	// eventRecordedAt is a time by which the event EmergencyReclaim was recorded. It is deprecated in
@@ -74,7 +73,7 @@ type Removal struct {
 	// nodeName is the name of the Machine's Node.
 	// +optional
 	NodeName string `json:"nodeName,omitempty"`
-	// nodeUID is the UID of that Node. A later Node with the same name has another one.
+	// nodeUID is the UID of the Node, which distinguishes it from a later Node with the same name.
 	// +optional
 	NodeUID types.UID `json:"nodeUID,omitempty"`
 	// machineUID is the UID of the Machine to delete. A later Machine with the same name is never
@@ -95,8 +94,8 @@ type Removal struct {
 	// nodeDeletedAt is when the Node was deleted.
 	// +optional
 	NodeDeletedAt *metav1.MicroTime `json:"nodeDeletedAt,omitempty"`
-	// podsGoneAt is when no pod of the Node was left in the API, or the controller stopped waiting for
-	// that.
+	// podsGoneAt is when the Node's last pod disappeared from the API, or when the controller stopped
+	// waiting for the pods.
 	// +optional
 	PodsGoneAt *metav1.MicroTime `json:"podsGoneAt,omitempty"`
 	// machineDeletedAt is when the API server accepted the deletion of the Machine.

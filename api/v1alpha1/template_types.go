@@ -4,21 +4,22 @@ import "k8s.io/apimachinery/pkg/runtime"
 
 // ObjectTemplate is the template of a provider's object.
 type ObjectTemplate struct {
-	// apiVersion of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
+	// apiVersion is the API version of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
 	// +required
 	// +kubebuilder:validation:MaxLength=128
 	// +kubebuilder:validation:XValidation:rule="self.matches('^(bootstrap\\\\.cluster\\\\.x-k8s\\\\.io|infrastructure\\\\.cluster\\\\.x-k8s\\\\.io|k0smotron\\\\.io)/v[a-z0-9]+$')",message="apiVersion: the group must be bootstrap.cluster.x-k8s.io, infrastructure.cluster.x-k8s.io or k0smotron.io, for example infrastructure.cluster.x-k8s.io/v1beta1"
 	APIVersion string `json:"apiVersion"`
-	// kind of the object, for example K0sWorkerConfig.
+	// kind is the kind of the object, for example K0sWorkerConfig.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Z][A-Za-z0-9]*$')",message="kind: CamelCase, for example K0sWorkerConfig"
 	Kind string `json:"kind"`
-	// metadata has labels and annotations for the object. A change applies to the next Machine.
+	// metadata sets labels and annotations on the object. A change applies to the next Machine.
 	// +optional
 	Metadata *TemplateMetadata `json:"metadata,omitempty"`
-	// spec of the object. The provider's own schema validates it; an unknown field is an error.
+	// spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
+	// error.
 	// +required
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Schemaless
@@ -28,12 +29,12 @@ type ObjectTemplate struct {
 
 // TemplateMetadata is the metadata that a template may set.
 type TemplateMetadata struct {
-	// labels of the object.
+	// labels are the labels to set on the object.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('cluster.x-k8s.io/') && !k.startsWith('5spot.finos.org/'))",message="metadata.labels: the prefixes cluster.x-k8s.io/ and 5spot.finos.org/ are reserved; use a key of your own, for example example.org/team"
 	Labels map[string]string `json:"labels,omitempty"`
-	// annotations of the object.
+	// annotations are the annotations to set on the object.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('cluster.x-k8s.io/') && !k.startsWith('5spot.finos.org/'))",message="metadata.annotations: the prefixes cluster.x-k8s.io/ and 5spot.finos.org/ are reserved; use a key of your own, for example example.org/team"
@@ -42,14 +43,14 @@ type TemplateMetadata struct {
 
 // MachineTemplate adds labels, annotations and a version to the Cluster API Machine.
 type MachineTemplate struct {
-	// labels of the Machine. Cluster API copies those with the prefixes node-role.kubernetes.io and
-	// node.cluster.x-k8s.io to the Node.
+	// labels are the labels to set on the Machine. Cluster API copies labels with the prefixes
+	// node-role.kubernetes.io and node.cluster.x-k8s.io to the Node.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	// +kubebuilder:validation:XValidation:rule="self.all(k, (!k.matches('^([A-Za-z0-9-]+\\\\.)*cluster\\\\.x-k8s\\\\.io') || k.startsWith('node.cluster.x-k8s.io/')) && k != '5spot.finos.org/scheduled-machine')",message="spec.machineTemplate.labels: keys of cluster.x-k8s.io and 5spot.finos.org/scheduled-machine are set by CAPI and the controller; use a key of your own, for example example.org/team, or node.cluster.x-k8s.io/team to have CAPI put it on the Node"
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && size(self[k]) <= 63)",message="spec.machineTemplate.labels: a key is an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.'; a value is at most 63 of these, for example example.org/team: a"
 	Labels map[string]string `json:"labels,omitempty"`
-	// annotations of the Machine.
+	// annotations are the annotations to set on the Machine.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.matches('^([A-Za-z0-9-]+\\\\.)*cluster\\\\.x-k8s\\\\.io') && k != '5spot.finos.org/scheduled-machine-uid')",message="spec.machineTemplate.annotations: keys of cluster.x-k8s.io and 5spot.finos.org/scheduled-machine-uid are set by CAPI and the controller; use a key of your own, for example example.org/team"
@@ -64,13 +65,13 @@ type MachineTemplate struct {
 
 // SecretKeyReference is a key of a Secret in the namespace of the ScheduledMachine.
 type SecretKeyReference struct {
-	// name of the Secret.
+	// name is the name of the Secret.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",message="spec.kubeconfigSecretRef.name: the name of a Secret in the same namespace, for example team-a-limited"
 	Name string `json:"name"`
-	// key of the Secret's data. Default: value.
+	// key is the key in the Secret's data. Default: value.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
@@ -80,19 +81,19 @@ type SecretKeyReference struct {
 
 // KataConfig names a containerd configuration in the child cluster.
 type KataConfig struct {
-	// kind is ConfigMap or Secret.
+	// kind is the kind of the object: ConfigMap or Secret.
 	// +required
 	// +kubebuilder:validation:Enum=ConfigMap;Secret
 	Kind string `json:"kind"`
-	// name of the object.
+	// name is the name of the object.
 	// +required
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
-	// namespace of the object.
+	// namespace is the namespace of the object.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Namespace string `json:"namespace,omitempty"`
-	// key of the object's data.
+	// key is the key in the object's data.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Key string `json:"key,omitempty"`

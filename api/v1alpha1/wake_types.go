@@ -31,9 +31,9 @@ func (s *ScheduledMachineStatus) WakeSuspension() string {
 // ReasonKeptByOwner is the reason of the condition WakeSuspended.
 const ReasonKeptByOwner = "KeptByOwner"
 
-// WakeOnLAN is the network card to wake, and where the packet for it is sent.
+// WakeOnLAN identifies the network card to wake, and the destination of the magic packet.
 type WakeOnLAN struct {
-	// macAddress is that of the host's wired network card, for example 3c:52:82:0a:1b:2c.
+	// macAddress is the MAC address of the host's wired network card, for example 3c:52:82:0a:1b:2c.
 	// +required
 	// +kubebuilder:validation:MaxLength=17
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9A-Fa-f][02468ACEace]([:-][0-9A-Fa-f]{2}){5}$') && !self.matches('^[0:-]*$')",message="spec.wakeOnLAN.macAddress: the address of one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c"
@@ -51,20 +51,20 @@ type WakeOnLAN struct {
 	Port int32 `json:"port,omitempty"`
 }
 
-// WakeStatus is what decides when a host is woken.
+// WakeStatus records the recent attempts to wake the host.
 type WakeStatus struct {
-	// nextAt is when the next packets are sent or, with refused, when the refusal ends.
+	// nextAt is when the next packets are sent. If refused is true, it is when waking resumes.
 	// +optional
 	NextAt *metav1.Time `json:"nextAt,omitempty"`
 	// attempts counts the attempts since the host last answered.
 	// +optional
 	Attempts int32 `json:"attempts,omitempty"`
-	// woken counts how often the host has answered after an attempt. Each time doubles the delay after
-	// it is switched off again.
+	// woken counts how often the host has been woken successfully. Each success doubles the delay
+	// before the next attempt if the host is switched off again.
 	// +optional
 	Woken int32 `json:"woken,omitempty"`
-	// refused is true if the host is not woken because it has refused to join: until nextAt or, without
-	// that, until it has joined again or `kubectl fivespot return` resumes the waking.
+	// refused is true while waking is paused because the host refused to join. The pause ends at
+	// nextAt. If nextAt is unset, the pause ends at the next join, or with `kubectl fivespot return`.
 	// +optional
 	Refused bool `json:"refused,omitempty"`
 }
