@@ -54,6 +54,24 @@ func TestReference_HasEveryFlagAndKey(t *testing.T) {
 	}
 }
 
+func TestExamples_UseOneAPIVersion(t *testing.T) {
+	for _, path := range append(pages(t), sources(t, "../deploy/samples/*.yaml")...) {
+		for _, version := range submatches(`apiVersion: 5spot\.finos\.org/(\w+)`, readWhole(t, path)) {
+			assert.Equal(t, "v1beta1", version, path)
+		}
+	}
+}
+
+func TestMakeTargets_Exist(t *testing.T) {
+	targets := submatches(`(?m)^([a-z-]+):`, readWhole(t, "../Makefile"))
+	for _, page := range pages(t) {
+		commands := regexp.MustCompile("(?s)```sh\n.*?```|`make [^`]*`").FindAllString(readWhole(t, page), -1)
+		for _, target := range submatches("(?m)^`?make ([a-z][a-z-]*)", strings.Join(commands, "\n")) {
+			assert.Contains(t, targets, target, page)
+		}
+	}
+}
+
 // sources returns the files that match the patterns, without tests.
 func sources(t *testing.T, patterns ...string) (paths []string) {
 	t.Helper()
@@ -123,9 +141,14 @@ func anchors(t *testing.T, page string) map[string]int {
 // read returns a page without its code blocks, whose comments look like headings.
 func read(t *testing.T, page string) string {
 	t.Helper()
-	text, err := os.ReadFile(page)
+	return regexp.MustCompile("(?ms)^ *```.*?^ *```$").ReplaceAllString(readWhole(t, page), "")
+}
+
+func readWhole(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	return regexp.MustCompile("(?ms)^ *```.*?^ *```$").ReplaceAllString(string(text), "")
+	return string(text)
 }
 
 func submatches(expression, text string) []string {

@@ -22,6 +22,17 @@ func TestLinks_Resolve(t *testing.T) {
 	require.NotZero(t, count)
 }
 
+// Every page is then two clicks from the README. A page without sections only points to a moved text.
+func TestIndex_ListsEveryPage(t *testing.T) {
+	require.Contains(t, links(t, "../README.md"), "../docs/README.md")
+	listed := append(links(t, "README.md"), "README.md")
+	for _, page := range sources(t, "*.md", "*/*.md") {
+		if strings.Contains(read(t, page), "\n## ") {
+			assert.Contains(t, listed, page)
+		}
+	}
+}
+
 // Messages, alerts and manifests send users to pages of the manual.
 func TestPrintedPaths_Resolve(t *testing.T) {
 	count := 0

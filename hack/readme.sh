@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the demo once, and writes that run into README.md and docs/timeline.svg: an excerpt of its
-# output, the time until the Node was gone, and the picture.
+# output, and the picture.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -11,12 +11,10 @@ DEMO_SVG=$work/timeline.svg make --no-print-directory demo | tee "$work/output"
 sed -n -e '/ is in the child cluster/p; / java is running /{p; s/.*/.../p}' \
   -e '/^READY means /p; /^\$ kubectl .* get sm /,+2p; /^Since exec of java/,/^  Node gone /p' \
   -e '/^Reclaimed: /{s/^/...\n/; p}' "$work/output" >"$work/excerpt"
-milliseconds=$(awk '/^  Node gone / { print $3 }' "$work/excerpt")
-if [ -z "$milliseconds" ]; then
+if ! grep -q '^  Node gone ' "$work/excerpt"; then
   echo 'the output of the demo has no step "Node gone"' >&2
   exit 1
 fi
 
-sed -i -e '/^\$ make demo$/,/^```$/ { //!d }' -e "/^\\$ make demo\$/ r $work/excerpt" \
-  -e "s/\*\*[0-9]* ms\*\*/**$milliseconds ms**/" README.md
+sed -i -e '/^\$ make demo$/,/^```$/ { //!d }' -e "/^\\$ make demo\$/ r $work/excerpt" README.md
 cp "$work/timeline.svg" docs/timeline.svg

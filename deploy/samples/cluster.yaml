@@ -1,6 +1,6 @@
 # A child cluster without workers, for the tutorial. Its control plane runs in pods of the management
 # cluster, and the workstations connect to it through node ports. While machines are lent, do not
-# remove it with `kubectl delete -f`: their SSH keys would be deleted before the hosts are cleaned.
+# run `kubectl delete -f` on this file: that deletes the SSH keys before the hosts are cleaned.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -12,15 +12,15 @@ metadata: {name: team-a-child, namespace: team-a}
 spec:
   version: v1.36.3-k0s.2
   service: {type: NodePort, apiPort: 30443, konnectivityPort: 30132}
-  # While metrics-server has no Node, no namespace can be deleted. Enable it once the cluster has a
-  # worker that is never lent.
+  # While metrics-server has no Node, no namespace can be deleted. Remove this flag once the cluster
+  # has a worker that is never lent.
   controlPlaneFlags: [--disable-components=metrics-server]
   k0sConfig:
     apiVersion: k0s.k0sproject.io/v1beta1
     kind: ClusterConfig
     spec:
       network:
-        # Otherwise kube-router needs port 8080 of each workstation.
+        # Disables kube-router's metrics, which would occupy port 8080 on each workstation.
         kuberouter: {metricsPort: 0}
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2

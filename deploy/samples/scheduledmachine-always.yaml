@@ -1,4 +1,4 @@
-# A workstation that joins right away: it is lent at every hour at which IntelliJ IDEA does not run.
+# A workstation that is lent around the clock, whenever IntelliJ IDEA is not running.
 apiVersion: 5spot.finos.org/v1beta1
 kind: ScheduledMachine
 metadata:

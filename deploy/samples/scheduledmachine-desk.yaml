@@ -1,5 +1,5 @@
-# A workstation that leaves as soon as a user sits down at it, as one with a GPU should. It needs
-# owner-at-desk.service on the host: docs/guides/night.md#leave-when-a-user-sits-down.
+# A workstation that leaves the cluster at every login or unlock, which suits hosts with a GPU.
+# Install owner-at-desk.service on the host: docs/guides/screen-lock.md#leave-when-a-user-sits-down.
 apiVersion: 5spot.finos.org/v1beta1
 kind: ScheduledMachine
 metadata:
@@ -12,7 +12,7 @@ spec:
   schedule: {daysOfWeek: [mon-sun], hoursOfDay: ["19-6"], timezone: Europe/Zurich}
   killIfCommands: [/5spot/owner-at-desk]
   lendWhileLocked: true
-  # With the default, a short unlock in the evening would cost the whole night.
+  # With the default of 12h, a brief unlock in the evening would keep the machine out all night.
   returnAfter: 1h
   hostIsolation: Full
   bootstrapSpec:

@@ -1,5 +1,5 @@
-# An artist's workstation that renders at night. It only gets pods that tolerate its taint, and after
-# a reclaim it stays out until `kubectl fivespot return render-1`.
+# An artist's workstation that renders at night. Only pods that tolerate the taint run there. After
+# a reclaim, the machine stays out until you run `kubectl fivespot return render-1`.
 apiVersion: 5spot.finos.org/v1beta1
 kind: ScheduledMachine
 metadata:
@@ -10,7 +10,7 @@ metadata:
 spec:
   clusterName: team-a-child
   schedule:
-    # Open in every minute that matches: from 22:00 to 6:00.
+    # The schedule is open in every minute that matches: from 22:00 to 6:00.
     cron: "* 22-5 * * *"
     except: ["2027-12-24", "2027-12-31/2028-01-02"]
     timezone: America/New_York

@@ -1,5 +1,5 @@
-# The account with which the job of wake-for-work.yaml counts pods. Apply this file to the child
-# cluster, with the namespace of your work: docs/guides/night.md#wake-only-for-work.
+# The account that the CronJob in wake-for-work.yaml uses to list pods. Set the namespace of your
+# workloads, and apply this file to the child cluster. See docs/guides/wake-on-demand.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: wake-for-work, namespace: work}

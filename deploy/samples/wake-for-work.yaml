@@ -1,8 +1,8 @@
-# Lends desks only while pods need them: docs/guides/night.md#wake-only-for-work. Apply this file to
-# the management cluster, after wake-for-work-child.yaml to the child cluster.
+# Lends workstations only while pods need them. See docs/guides/wake-on-demand.md. First apply
+# wake-for-work-child.yaml to the child cluster, then apply this file to the management cluster.
 #
-# Each schedule is one step of the fleet, and all have the same hours. The job owns spec.enabled, so
-# keep that field out of Git.
+# Each schedule covers one group of machines, called a step in the script. Give all schedules the
+# same hours. The job sets spec.enabled, so keep that field out of Git.
 apiVersion: spotschedules.5spot.finos.org/v1alpha1
 kind: TimeBasedSpotSchedule
 metadata: {name: desks-1, namespace: team-a}
@@ -65,14 +65,14 @@ spec:
                 - {name: child, mountPath: /child, readOnly: true}
                 - {name: home, mountPath: /home/job}
               env:
-                # The steps, in the order in which they open. The Role names them, too.
+                # The schedules, in the order in which they are enabled. List them in the Role, too.
                 - {name: SCHEDULES, value: desks-1 desks-2}
-                # The pods that count: those of a namespace of the child cluster, optionally by label.
+                # The namespace of the workloads in the child cluster, and an optional label selector.
                 - {name: WORK_NAMESPACE, value: work}
                 - {name: WORK_SELECTOR, value: ""}
-                # The time that a step gets to wake and join, before the next one opens.
+                # How long hosts get to wake and join before the next schedule is enabled.
                 - {name: STEP_MINUTES, value: "15"}
-                # The time without work after which a step closes.
+                # How long a schedule stays enabled without work.
                 - {name: IDLE_MINUTES, value: "30"}
                 # The address of the child cluster's API server.
                 - {name: CHILD_SERVER, value: "https://team-a-child.example.org:6443"}

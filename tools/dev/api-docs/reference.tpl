@@ -2,9 +2,9 @@
 <!-- Generated from api/v1alpha1 by `make generate`; edit the types instead. -->
 # API reference
 
-The fields of a ScheduledMachine, in `5spot.finos.org/v1beta1` and `v1alpha1`: first
-[the spec](#scheduledmachinespec), then [the status](#scheduledmachinestatus).
-[Write a ScheduledMachine](../start/scheduledmachine.md) has a complete object.
+This page describes the [spec](#scheduledmachinespec) and the [status](#scheduledmachinestatus) of a
+ScheduledMachine in `5spot.finos.org/v1beta1`. The version `v1alpha1` has the same fields. See
+[Write a ScheduledMachine](../start/scheduledmachine.md) for a complete example.
 {{- $pending := dict }}
 {{- range . }}{{ range .SortedTypes }}{{ $_ := set $pending (printf "(#%s)" (lower .Name)) . }}{{ end }}{{ end }}
 {{- $root := get $pending "(#scheduledmachine)" }}
@@ -23,25 +23,24 @@ The fields of a ScheduledMachine, in `5spot.finos.org/v1beta1` and `v1alpha1`: f
 {{- define "type" }}
 {{ if hasPrefix "ScheduledMachine" .Name }}##{{ else }}###{{ end }} {{ .Name }}
 {{ template "sentence" . }}
-{{ if .Members }}{{ template "rules" .Markers }}{{ end }}
-{{- if .EnumValues }}
+{{ if .EnumValues }}
 | Value | Meaning |
 |---|---|
 {{- range .EnumValues }}
-| `{{ .Name }}` | {{ regexReplaceAll "^\\w+:? " .Doc "" | trim | replace "\n" " " }} |
+| `{{ .Name }}` | {{ template "capitalized" (regexReplaceAll "^\\w+:? " .Doc "" | trim | replace "\n" " ") }} |
 {{- end }}
 {{ else if .Members }}
 {{- /* ReclaimStatus embeds Removal, which has its own section. */ -}}
 {{- $embedded := list }}
 {{- if eq .Name "ReclaimStatus" }}{{ $embedded = list "nodeName" "nodeUID" "machineUID" "podsDeleted" "observedAt" "cordonedAt" "podsDeletedAt" "nodeDeletedAt" "podsGoneAt" "machineDeletedAt" "machineGoneAt" }}
-It also has the fields of [Removal](#removal).
+This record also has all fields of [Removal](#removal).
 {{ end }}
-| Field | Type | Meaning |
-|---|---|---|
+| Field | Type | Description | Default | Validation |
+|---|---|---|---|---|
 {{- range .Members }}{{ if not (has .Name $embedded) }}
-| `{{ .Name }}` | {{ template "fieldType" .Type }} | {{ template "sentence" . }}{{ template "default" . }}{{ template "bounds" . }} |
+| `{{ .Name }}` | {{ template "fieldType" .Type }} | {{ template "sentence" . }} |{{ template "default" . }} |{{ template "bounds" . }} |
 {{- end }}{{ end }}
-{{ end }}
+{{ template "rules" .Markers }}{{ end }}
 {{- end -}}
 
 {{- /* Only the types of this API get a link. */ -}}
@@ -50,31 +49,51 @@ It also has the fields of [Removal](#removal).
 {{- /* sentence is a Go comment without the name that it begins with, where it reads well without. */ -}}
 {{- define "sentence" }}
 {{- $text := regexReplaceAll "\\s+" (trim .Doc) " " | replace "<" "&lt;" | replace "|" "\\|" }}
+{{- $text = regexReplaceAll " Default: \\w+\\.$" $text "" }}
 {{- $short := regexReplaceAll (printf "^%s (?:(?:is|are) ((?:the|an?|when|what|how|why|true) )|(\\w{3,}s ))" .Name) $text "$1$2" }}
-{{- if eq .Name "metadata" }}Labels and annotations of the object.
+{{- if eq .Name "metadata" }}Labels and annotations to set on the object.
 {{- else if eq $short $text }}{{ $text }}
-{{- else }}{{ substr 0 1 $short | upper }}{{ substr 1 -1 $short }}{{ end }}
+{{- else }}{{ template "capitalized" $short }}{{ end }}
 {{- end -}}
 
-{{- define "default" }}{{ if and .Default (not (contains "Default:" .Doc)) }} Default: {{ markdownRenderDefault .Default }}.{{ end }}{{ end -}}
+{{- define "capitalized" }}{{ if hasPrefix "spec." . }}{{ . }}{{ else }}{{ substr 0 1 . | upper }}{{ substr 1 -1 . }}{{ end }}{{ end -}}
+
+{{- /* A default that the controller applies is not in the schema, but ends the field's comment. */ -}}
+{{- define "default" }}
+{{- $commented := regexFind "Default:\\s\\w+\\.$" (trim .Doc) | trimPrefix "Default:" | trimSuffix "." | trim }}
+{{- with or .Default $commented }} `{{ . }}`{{ end }}
+{{- end -}}
 
 {{- define "bounds" }}
 {{- $field := . }}
 {{- range .Validation }}
 {{- $listed := and (hasPrefix "Enum" .) (contains "(#" (markdownRenderType $field.Type)) }}
-{{- if not (or $listed (regexMatch "XValidation|Optional|Schemaless|Pattern|Type:|Format:|MinLength: 1$" .)) }} {{ replace ": {}" "" . }}.{{ end }}
+{{- if not (or $listed (regexMatch "XValidation|Optional|Schemaless|Pattern|Type:|Format:|MinLength: 1$" .)) }} {{ template "bound" . }}.{{ end }}
 {{- end }}
 {{- /* The rules of a field's type are in the section of that type. */ -}}
 {{- $ofType := list }}
 {{- range $name, $values := .Type.Markers }}{{ if contains "XValidation" $name }}{{ range $values }}{{ $ofType = append $ofType .Message }}{{ end }}{{ end }}{{ end }}
 {{- range $name, $values := .Markers }}{{ if contains "XValidation" $name }}{{ range $values }}
-{{- if not (has .Message $ofType) }} Rule: {{ template "rule" (regexReplaceAll (printf "^[\\w.]*%s: " $field.Name) .Message "") }}.{{ end }}
+{{- if not (has .Message $ofType) }} {{ $rule := regexReplaceAll (printf "^[\\w.]*%s: " $field.Name) .Message "" }}
+{{- template "rule" (print (substr 0 1 $rule | upper) (substr 1 -1 $rule)) }}.{{ end }}
 {{- end }}{{ end }}{{ end }}
 {{- end -}}
 
+{{- /* bound is a keyword of the schema, such as "MaxLength: 63", in words. */ -}}
+{{- define "bound" }}
+{{- $text := regexReplaceAll "^items:(.*)" . "$1 per item" }}
+{{- $text = regexReplaceAll "Length: (\\d+)" $text "imum: $1 characters" }}
+{{- $text = regexReplaceAll "(?:Items|Properties): (\\d+)" $text "imum: $1 items" }}
+{{- $text = regexReplaceAll " 1 (item|character)s" $text " 1 $1" }}
+{{- if hasPrefix "Enum" . }}One of `{{ trimPrefix "Enum: [" . | trimSuffix "]" | replace " " "`, `" }}`
+{{- else }}{{ $text | replace "Maximum:" "At most" | replace "Minimum:" "At least" | replace ": {}" "" }}{{ end }}
+{{- end -}}
+
 {{- define "rules" }}
-{{- range $name, $values := . }}{{ if contains "XValidation" $name }}{{ range $values }}
-- {{ template "rule" .Message }}{{ end }}
+{{- range $name, $values := . }}{{ if contains "XValidation" $name }}
+In addition to the rules for single fields, the API server enforces the following:
+{{ range $values }}
+- {{ template "rule" (regexReplaceAll "^([\\w.]+):" .Message "`$1`:") }}.{{ end }}
 {{ end }}{{ end }}
 {{- end -}}
 
