@@ -1,13 +1,17 @@
 #!/usr/bin/env bash
-# Checks the alerts of deploy/monitoring with promtool, and runs their tests. promtool expects only
-# the spec of a PrometheusRule.
+# Checks the alerts and the dashboard's queries of deploy/monitoring with promtool, and runs their
+# tests. promtool expects only the spec of a PrometheusRule.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+hack/need.sh jq
 PATH=$PATH:$(hack/unpack.sh prometheus promtool)
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 sed '1,/^spec:$/d; s/^  //' deploy/monitoring/rules.yaml >"$work/alerts.yaml"
-cp test/integration/monitoring/rules.yaml "$work"
-promtool check rules "$work/alerts.yaml"
-promtool test rules "$work/rules.yaml"
+jq '{groups: [{name: "dashboard", rules: [.panels[] | .title as $title | .targets[] |
+  {record: "panel", labels: {$title, query: .refId}, expr: (.expr | gsub("[$]__range"; "1h"))}]}]}' \
+  deploy/monitoring/dashboard.json >"$work/panels.yaml"
+cp test/integration/monitoring/*.yaml "$work"
+promtool check rules "$work/alerts.yaml" "$work/panels.yaml"
+promtool test rules "$work/rules.yaml" "$work/dashboard.yaml"

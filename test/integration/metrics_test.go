@@ -123,8 +123,8 @@ func requireDashboardValues(t *testing.T, prometheus string) {
 	}
 	var dashboard struct {
 		Panels []struct {
-			Title   string
-			Targets []struct{ Expr string }
+			Title, Type string
+			Targets     []struct{ Expr string }
 		}
 	}
 	require.NoError(t, json.Unmarshal(readFile(t, "../..", "deploy", "monitoring", "dashboard.json"), &dashboard))
@@ -133,6 +133,9 @@ func requireDashboardValues(t *testing.T, prometheus string) {
 		for _, target := range panel.Targets {
 			query := strings.NewReplacer("$__range:1m", "10s:1s", "$__range", "5m").Replace(target.Expr)
 			require.Eventually(t, func() bool { return hasValues(prometheus, query) }, waitTimeout, poll, "%s: %s", panel.Title, query)
+			if panel.Type == "bargauge" {
+				require.Regexp(t, `^sort\(`, query, "Grafana draws the bars in the order of the result")
+			}
 		}
 	}
 }
