@@ -82,7 +82,7 @@ func testOrigin(t *testing.T, o origin) {
 	uid := machine.GetUID()
 
 	if o.commit == "" {
-		sh(t, documented(t, "guides/versions.md", "Move from the version in Rust")+documented(t, "guides/versions.md", "What differs afterwards"))
+		sh(t, documented(t, "guides/versions.md", "Migrate from the Rust version")+documented(t, "guides/versions.md", "What differs afterwards"))
 	} else {
 		sh(t, "kubectl apply --server-side --force-conflicts -f install-management.yaml")
 	}
@@ -103,7 +103,7 @@ func testOrigin(t *testing.T, o origin) {
 	patch(t, disabled, cmp.Or(map[string]string{"v1beta1": "spec: {enabled: true, schedule: {enabled: false}}"}[o.version], "spec: {enabled: false, schedule: {enabled: true}}"))
 	controller.End(syscall.SIGTERM)
 
-	sh(t, "version="+o.version+"\n"+documented(t, "guides/versions.md", "Go back to an earlier definition"))
+	sh(t, "version="+o.version+"\n"+documented(t, "guides/versions.md", "Roll back the CRD"))
 	for sm, spec := range specs {
 		eventually(t, func(c *assert.CollectT) {
 			require.NoError(c, shared.Admin.Get(t.Context(), client.ObjectKeyFromObject(sm), sm))
