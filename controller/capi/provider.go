@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -15,14 +16,23 @@ import (
 
 // Bootstrap builds the bootstrap object. An error names the invalid field of the ScheduledMachine.
 func Bootstrap(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
+	return BootstrapSkipping(sm, nil)
+}
+
+// BootstrapSkipping is Bootstrap for a host that skips the checks from k0smotron.SkippedChecks.
+func BootstrapSkipping(sm *v1alpha1.ScheduledMachine, checks []string) (*unstructured.Unstructured, error) {
 	if err := k0smotron.ValidateNetworking(sm); err != nil {
 		return nil, err
 	}
 	object, err := provided(sm, sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
-	if err == nil {
-		k0smotron.ExtendBootstrap(sm, object)
+	if err != nil {
+		return nil, err
 	}
-	return object, err
+	k0smotron.ExtendBootstrap(sm, object, checks...)
+	if len(checks) > 0 {
+		object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1alpha1.SkippedChecksAnnotation: strings.Join(checks, " ")}))
+	}
+	return object, nil
 }
 
 // Infrastructure builds the infrastructure object in the same way.
@@ -53,13 +63,21 @@ func provided(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, p
 	return object, nil
 }
 
+// UnhashedAnnotations returns the annotations that record what a bootstrap object has beyond its
+// template. The Machine gets a copy of them.
+func UnhashedAnnotations() []string {
+	return []string{v1alpha1.RegisteredTaintsAnnotation, v1alpha1.SkippedChecksAnnotation}
+}
+
 // Outdated reports whether an object was created from another template than wanted. It compares
 // hashes of the templates, because the API server and providers add fields to the objects. An
-// object without a hash is not outdated. The hash does not cover the taints of the registration
+// object without a hash is not outdated. The hash does not cover UnhashedAnnotations
 // or the dedicated IP, so these are compared separately.
 func Outdated(there, wanted *unstructured.Unstructured) bool {
-	if there.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation] != wanted.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation] {
-		return true
+	for _, key := range UnhashedAnnotations() {
+		if there.GetAnnotations()[key] != wanted.GetAnnotations()[key] {
+			return true
+		}
 	}
 	if there.GetLabels()[v1alpha1.MACAddressLabel] != wanted.GetLabels()[v1alpha1.MACAddressLabel] {
 		return true

@@ -1,6 +1,9 @@
 # shellcheck shell=sh disable=SC2154
 # The functions of join.sh that refuse a host which is unfit, or which a join could harm.
 
+# skips CHECK reports whether the controller has found that a check does not apply to the cluster.
+skips() { values skip-check | grep -qxF "$1"; }
+
 # zfs_cache prints the KiB that ZFS gives back on demand, which the kernel does not count as available.
 zfs_cache() {
   awk '{ bytes[$1] = $3 } END { spare = bytes["size"] - bytes["c_min"]; printf "%d\n", (spare > 0) ? spare / 1024 : 0 }' \
@@ -96,10 +99,7 @@ check_network() {
   if [ -n "$port" ] && is_listening "$port"; then
     refuse "$PORT_IN_USE" "a program uses the kubelet's port $port; stop it, or choose another with --profile, or --port in --kubelet-extra-args, in spec.bootstrapSpec"
   fi
-  table=$(native_filter | head -n 1)
-  if [ -n "$table" ]; then
-    refuse "$FIREWALL_AT_RISK" "kube-router would delete its firewall in the nftables table \"$table\"; rename that table, or give the cluster an address of its own (docs/guides/own-address.md)"
-  fi
+  check_firewall
 }
 
 # existing PATH prints the innermost directory of a path that exists.
@@ -144,7 +144,7 @@ check_host() {
   if ! gets_own_network; then
     check_network
   fi
-  if [ -z "$(values disk-thresholds)" ]; then
+  if [ -z "$(values disk-thresholds)" ] && ! skips disk; then
     check_disks
   fi
   foreign=$(k0s_directories | while IFS= read -r path; do foreign_file "$path"; done | head -n 1)

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2034,SC2030,SC2031
-# Functions that remove the child cluster from a workstation: first the processes of its pods, then
+# Functions that remove the child cluster from a workstation: first its kubelet and its pods, then
 # k0s, then what both leave behind. The clean-up command of a RemoteMachine, guard.sh and join.sh
 # use them. See common.sh for the rules of quoting.
 #
@@ -153,6 +153,7 @@ clean_up() (
     return 0
   fi
   if $installed; then
+    kill_kubelet
     each_pod_cgroup kill_cgroup cpu
   fi
   if has_record; then

@@ -84,3 +84,17 @@ func TestCleanUp_StopsFilteringBridgesAlsoWithNewBridge(t *testing.T) {
 	require.Equal(t, "0\n1\n", h.read(t, filter)+h.read(t, forwarding))
 	require.Contains(t, h.read(t, "calls"), "rmmod br_netfilter")
 }
+
+func TestCleanUp_RewritesOnlyTablesThatKubeRouterHasWritten(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{SkippedChecks: []string{CheckIPv6Filter}})
+	h.program(t, "iptables", "echo 'iptables v1.8.7 (nf_tables)'")
+	h.logged(t, "iptables-restore", "")
+	h.logged(t, "ip6tables-restore", "")
+	h.program(t, "xtables-nft-multi", "echo '[0:0] -A INPUT -p tcp -j ACCEPT'")
+	require.NoError(t, os.Symlink(h.root+"/usr/local/bin", h.root+"/var/lib/k0s/bin"))
+	h.cleanUp(t, "ws-1")
+	require.Contains(t, h.read(t, "calls"), "iptables-restore")
+	require.NotContains(t, h.read(t, "calls"), "ip6tables-restore")
+}

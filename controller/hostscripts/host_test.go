@@ -143,3 +143,20 @@ func (h host) read(t *testing.T, path string) string {
 	require.NoError(t, err)
 	return string(data)
 }
+
+// need returns the path of a program of this machine.
+func need(t *testing.T, name string) string {
+	t.Helper()
+	program, err := exec.LookPath(name)
+	if err != nil {
+		lack(t, "the program "+name, err)
+	}
+	return program
+}
+
+// lack skips the test, or fails it in CI.
+func lack(t *testing.T, what string, err error) {
+	t.Helper()
+	require.Empty(t, os.Getenv("CI"), "needs %s: %v", what, err)
+	t.Skipf("needs %s: %v", what, err)
+}

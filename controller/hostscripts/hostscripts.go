@@ -96,6 +96,8 @@ type Join struct {
 	// OwnDiskThresholds means that a flag or a worker profile may replace the kubelet's thresholds for
 	// free disk space. Otherwise the host refuses to join if it is below them.
 	OwnDiskThresholds bool
+	// SkippedChecks are those of CheckIPv4Filter, CheckIPv6Filter and CheckDisk that do not apply.
+	SkippedChecks []string
 }
 
 // File is a file to write on the host before any command runs.
@@ -140,6 +142,7 @@ func data(join Join, config reclaim.Config) string {
 	write("program", join.Program)
 	write("download", join.Download)
 	write("k0s-directory", join.Directories...)
+	write("skip-check", join.SkippedChecks...)
 	write("port", join.KubeletPort)
 	writeIf := func(set bool, kind, value string) {
 		if set {

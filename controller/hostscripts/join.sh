@@ -214,7 +214,7 @@ fi
 . "$here/prepare.sh"
 . "$here/desk.sh"
 trap withdraw EXIT
-for tool in sed tr readlink timeout awk grep xargs find; do
+for tool in sed tr readlink timeout awk grep xargs find sort; do
   if ! command -v $tool >/dev/null; then
     refuse $TOOL_MISSING "the program $tool is missing"
   fi

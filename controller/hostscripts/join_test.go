@@ -82,7 +82,7 @@ func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
 
 func TestJoin_RefusesWithoutRequiredTool(t *testing.T) {
 	t.Parallel()
-	tools := []string{"tr", "sed", "timeout", "readlink", "awk", "grep", "xargs", "find"}
+	tools := []string{"tr", "sed", "timeout", "readlink", "awk", "grep", "xargs", "find", "sort"}
 	for _, tool := range tools {
 		bin := t.TempDir()
 		for _, name := range append([]string{"sh"}, tools...) {

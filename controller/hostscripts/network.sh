@@ -92,7 +92,11 @@ has_old_iptables() { system iptables --version 2>/dev/null | grep -q ' v1\.8\.[0
 # rewrite_filter FAMILY stores the rules again in a form that an old iptables can read. kube-router
 # has written all of them with a newer one. The host would show "--dport 22 -j ACCEPT" without the
 # port, and open all ports by saving and restoring that. Only the iptables of k0s may read them.
+# A table that kube-router does not write was not tested at the join, and may not survive this.
 rewrite_filter() {
+  if recorded skip-check | grep -qx "${1%tables}-filter"; then
+    return
+  fi
   rules=$(limit 30 "$data_dir/bin/xtables-nft-multi" "$1-save" -c -t filter 2>/dev/null) || return
   case $rules in
     *"# Table "*incompatible*) # the restore would delete the chains that the owner has made with nft

@@ -25,7 +25,7 @@ func TestOwnNetwork_LeavesNetworkOfHostAlone(t *testing.T) {
 	} {
 		h.write(t, path, content)
 	}
-	h.logged(t, "nft", "echo '"+nativeChain+"'")
+	h.logged(t, "nft", nftWithNativeChain("ip"))
 	for _, program := range []string{"ip", "iptables", "ip6tables", "xtables-nft-multi", "ipset", "ss"} {
 		h.logged(t, program, "")
 	}

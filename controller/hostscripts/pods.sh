@@ -93,7 +93,11 @@ kill_shims() {
 
 # kill_kubelet keeps the kubelet from starting killed pods again, and from reporting them as failed
 # before they have the condition DisruptionTarget. k0s waits five seconds until it starts another.
+# A k0s controller of the owner would use the same file for the PID of its kubelet.
 kill_kubelet() {
+  if owner_has_k0s_controller; then
+    return
+  fi
   read -r pid <"$root/run/k0s/kubelet.pid" || return 0
   arguments=
   # read drops the NUL bytes between the arguments.

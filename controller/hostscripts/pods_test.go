@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -87,4 +88,32 @@ func newCgroupV2(t *testing.T) string {
 	}
 	t.Cleanup(func() { require.NoError(t, os.Remove(cgroup)) })
 	return cgroup
+}
+
+// A kubelet that outlives its pods starts them again, and reports them as failed.
+func TestKill_BeginsWithTheKubelet(t *testing.T) {
+	t.Parallel()
+	guard, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
+	const kubelet, containerd, pod = "9000001\n", "9000002\n", "9000003\n" // above the kernel's highest PID
+	for name, test := range map[string]struct{ call, ownersUnit, first string }{
+		"guard":                   {"on_reclaim java", "other", kubelet + containerd + pod},
+		"clean-up":                {"clean_up", "other", kubelet + pod},
+		"k0s controller of owner": {"clean_up", "k0scontroller", pod},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newWorkstation(t, os.Getenv("PATH"))
+			h.lend(t, Join{Idle: true})
+			h.touch(t, "etc/systemd/system/"+test.ownersUnit+".service")
+			h.write(t, "run/k0s/kubelet.pid", kubelet)
+			h.write(t, "proc/9000001/cmdline", "kubelet\x00--config=/run/k0s/kubelet/config.yaml\x00")
+			h.write(t, "proc/9000002/comm", "containerd\n")
+			h.write(t, "sys/fs/cgroup/kubepods.slice/k0sworker.service/cgroup.procs", containerd)
+			h.write(t, "sys/fs/cgroup/kubepods.slice/kubepods/pod1/cgroup.procs", pod)
+			h.program(t, "systemctl", `echo "$*" >>order`)
+			h.sh(t, "-c", guard+`kill() { echo "$2" >>"$root/order"; }; `+test.call, h.root+"/var/lib/5spot-host/guard.sh", "", h.root)
+			first, _, _ := strings.Cut(h.read(t, "order"), "stop k0sworker")
+			require.Equal(t, test.first, first)
+		})
+	}
 }

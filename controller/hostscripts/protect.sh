@@ -73,10 +73,13 @@ keep_advertisements() {
   done 2>/dev/null
 }
 
-# keep_bridges adds bridge_rule, unless the firewall has seen bridged frames before the join.
+# keep_bridges adds bridge_rule, unless the firewall has seen bridged frames before the join. In a
+# chain that iptables cannot read, it could neither find nor delete that rule again.
 keep_bridges() {
   for program in iptables ip6tables; do
-    if ! was_on net/bridge/bridge-nf-call-$program && ! bridge_rule $program -C >/dev/null 2>&1; then
+    if was_on net/bridge/bridge-nf-call-$program || bridge_rule $program -C >/dev/null 2>&1; then
+      continue
+    elif system $program --wait -S FORWARD >/dev/null 2>&1; then
       bridge_rule $program -A
     fi
   done

@@ -25,3 +25,13 @@ const (
 	StatusResetFailed      = 117
 	StatusToolMissing      = 118
 )
+
+// Checks of JoinCommand that do not apply to every cluster.
+const (
+	// CheckIPv4Filter tests whether kube-router would change the nftables table "ip filter".
+	CheckIPv4Filter = "ip-filter"
+	// CheckIPv6Filter does the same for "ip6 filter".
+	CheckIPv6Filter = "ip6-filter"
+	// CheckDisk compares the free disk space with the kubelet's default thresholds.
+	CheckDisk = "disk"
+)

@@ -23,6 +23,7 @@ func TestJoin_RefusesDiskOnWhichKubeletTakesNoPod(t *testing.T) {
 		"Btrfs":                 {Join{}, roomy, roomy, "0 0 0", ""},
 		"images elsewhere":      {Join{ExternalRuntime: true}, tight, tight, "100 1 6", ""},
 		"thresholds of a flag":  {Join{OwnDiskThresholds: true}, full, full, "100 1 4", ""},
+		"default profile":       {Join{SkippedChecks: []string{CheckDisk}}, full, full, "100 1 4", ""},
 		"df without any answer": {Join{}, "", "", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

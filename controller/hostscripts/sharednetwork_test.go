@@ -8,40 +8,27 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// nativeChain is the output of "nft list chains" for a firewall as in the examples of nftables.
+// nativeChain is the output of nft for a firewall as in the examples of nftables.
 const nativeChain = "table ip filter {\n\tchain input {\n\t\ttype filter hook input priority filter; policy drop;\n\t}\n}"
 
-func TestJoin_RefusesFirewallThatKubeRouterWouldDelete(t *testing.T) {
+func TestJoin_TestsOnlyTablesThatKubeRouterRewrites(t *testing.T) {
 	t.Parallel()
-	ofIptables := strings.Replace(nativeChain, "chain input", "chain INPUT", 1)
-	withRule := func(rule string) string { return strings.Replace(ofIptables, "drop;\n", "drop;\n\t\t"+rule+"\n", 1) }
-	for name, test := range map[string]struct{ chains, saved, table string }{
-		"native chain":           {nativeChain, "", "ip filter"},
-		"the same for IPv6":      {strings.Replace(nativeChain, " ip ", " ip6 ", 1), "", "ip6 filter"},
-		"native rules":           {ofIptables, "# Table `filter' is incompatible, use 'nft' tool.", "ip filter"},
-		"other priority":         {strings.Replace(ofIptables, "priority filter", "priority filter + 10", 1), "", "ip filter"},
-		"no iptables":            {withRule("ct state established accept"), "missing", "ip filter"},
-		"only rules of iptables": {withRule("tcp dport 22 counter packets 0 bytes 0 accept"), "missing", ""},
-		"chain of iptables":      {ofIptables, "-A INPUT -m comment --comment incompatible", ""},
-		"table of both IPs":      {strings.Replace(nativeChain, " ip ", " inet ", 1), "", ""},
-		"chain without hook":     {"table ip filter {\n\tchain ufw-before-input {\n\t}\n}", "", ""},
+	for _, test := range []struct {
+		family, skipped string
+		status          int
+	}{
+		{"ip", CheckIPv6Filter, StatusFirewallUntested}, {"ip", CheckIPv4Filter, 0},
+		{"ip6", CheckIPv4Filter, StatusFirewallUntested}, {"ip6", CheckIPv6Filter, 0},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			h := newHost(t, os.Getenv("PATH"))
-			h.write(t, "chains", test.chains+"\n")
-			h.write(t, "saved", test.saved+"\n")
-			h.program(t, "nft", "cat chains")
-			h.program(t, "iptables-save", "grep -vx missing saved")
-			status, output := h.joinAs(t, Join{})
-			if test.table == "" {
-				require.Zero(t, status, output)
-				return
-			}
-			require.Equal(t, StatusFirewallAtRisk, status, output)
-			require.Contains(t, output, `firewall in the nftables table "`+test.table+`"`)
-		})
+		h := newHost(t, os.Getenv("PATH"))
+		h.program(t, "nft", nftWithNativeChain(test.family))
+		status, output := h.joinAs(t, Join{SkippedChecks: []string{test.skipped}})
+		require.Equal(t, test.status, status, "%v: %s", test, output)
 	}
+}
+
+func nftWithNativeChain(family string) string {
+	return `if [ "$*" = "list tables" ]; then echo table ` + family + " filter; else echo '" + strings.Replace(nativeChain, "ip", family, 1) + "'; fi"
 }
 
 func TestCleanUp_RestoresNetworkUnlessKubernetesOfOwnerRuns(t *testing.T) {

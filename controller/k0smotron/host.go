@@ -85,9 +85,10 @@ func SSHAddress(infrastructure *unstructured.Unstructured) (host string, port in
 
 // addJoinCommand adds the files of the host check after the user's files, its commands around
 // the user's commands, and the kubelet's flags.
-func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
+func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured, skippedChecks []string) {
 	spec := bootstrap.Object["spec"].(map[string]any)
 	join := joinOf(sm, spec)
+	join.SkippedChecks = skippedChecks
 	addKubeletFlags(spec, join)
 	addNetworkLabels(sm, bootstrap)
 	var files []any

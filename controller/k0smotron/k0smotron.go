@@ -13,10 +13,10 @@ import (
 
 // ExtendBootstrap adds the Node's taints to a bootstrap object, and the check of the host if
 // GetsJoinCheck is true.
-func ExtendBootstrap(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
+func ExtendBootstrap(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured, skippedChecks ...string) {
 	addTaints(sm, bootstrap)
 	if GetsJoinCheck(sm) {
-		addJoinCommand(sm, bootstrap)
+		addJoinCommand(sm, bootstrap, skippedChecks)
 	}
 }
 

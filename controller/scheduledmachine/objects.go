@@ -27,7 +27,7 @@ const deletionCheckInterval = 5 * time.Second
 // createObjects creates the bootstrap, infrastructure and Machine objects. After an interruption,
 // the next reconcile creates those that are missing.
 func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) {
-	bootstrap, err := capi.Bootstrap(s.sm)
+	bootstrap, err := capi.BootstrapSkipping(s.sm, skippedChecks(ctx, s))
 	if err != nil {
 		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidSpec, Message: err.Error()}
 	}
@@ -37,8 +37,10 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 	}
 	machine := capi.Machine(s.sm, r.Version)
 	record := labels.Set{v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm)}
-	if taints, found := bootstrap.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation]; found {
-		record[v1alpha1.RegisteredTaintsAnnotation] = taints
+	for _, name := range capi.UnhashedAnnotations() {
+		if value, found := bootstrap.GetAnnotations()[name]; found {
+			record[name] = value
+		}
 	}
 	machine.SetAnnotations(labels.Merge(machine.GetAnnotations(), record))
 	for _, object := range []*unstructured.Unstructured{bootstrap, infrastructure, machine} {

@@ -52,6 +52,8 @@ func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait,
 		cause = "The spec has changed"
 	case failed && k0smotron.JoinCheckOutdated(s.sm, s.machine):
 		cause = "spec.killIfCommands has changed"
+	case failed && skipsMoreChecks(ctx, s):
+		cause = "A check of the host no longer applies"
 	case failed && s.machineAge() > tokenLimit:
 		cause = "The join token expires"
 	default:

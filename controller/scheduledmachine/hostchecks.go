@@ -1,0 +1,61 @@
+package scheduledmachine
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
+)
+
+// childSettingsTimeout is short, because most hosts also pass the checks that they could skip.
+const childSettingsTimeout = 2 * time.Second
+
+// skippedChecks returns the checks that the host of a new Machine does not need.
+func skippedChecks(ctx context.Context, s *scope) []string {
+	if !k0smotron.GetsJoinCheck(s.sm) {
+		return nil
+	}
+	return k0smotron.SkippedChecks(s.sm, readChildSettings(ctx, s.child), s.now)
+}
+
+// readChildSettings reads from the API server. A watch would need rights that a limited kubeconfig
+// may lack.
+func readChildSettings(ctx context.Context, child *childcluster.Connection) k0smotron.Child {
+	if child == nil {
+		return k0smotron.Child{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, childSettingsTimeout)
+	defer cancel()
+	var daemonSets appsv1.DaemonSetList
+	var profiles corev1.ConfigMapList
+	err := child.Do(ctx, func(ctx context.Context) error {
+		return errors.Join(child.Client.List(ctx, &daemonSets),
+			child.Client.List(ctx, &profiles, client.InNamespace(metav1.NamespaceSystem), client.MatchingLabels{k0smotron.ProfileLabel: "default"}))
+	})
+	if err != nil {
+		ctrl.LoggerFrom(ctx).V(1).Info("Cannot read which checks of the host apply to the child cluster", "cause", childcluster.Explain(err))
+	}
+	return k0smotron.Child{DaemonSets: daemonSets.Items, DefaultProfiles: profiles.Items}
+}
+
+// skipsMoreChecks reports whether the host has failed a check that depends on its cluster, and a new
+// Machine would skip a check that this one makes.
+func skipsMoreChecks(ctx context.Context, s *scope) bool {
+	reason, _ := k0smotron.JoinRefusal(s.joinFailure())
+	if reason != k0smotron.FirewallAtRisk && reason != k0smotron.FirewallUntested && reason != k0smotron.DiskFull {
+		return false
+	}
+	recorded := strings.Fields(s.machine.GetAnnotations()[v1alpha1.SkippedChecksAnnotation])
+	return slices.ContainsFunc(skippedChecks(ctx, s), func(check string) bool { return !slices.Contains(recorded, check) })
+}
