@@ -3,6 +3,8 @@ package match
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,6 +40,23 @@ func TestMatcher_FiltersNeverRejectAMatch(t *testing.T) {
 	}
 }
 
+// Each entry that the manual recommends has to match a process of the table, by the same rule.
+func TestManual_RecommendsEntriesOfTheTable(t *testing.T) {
+	page, err := os.ReadFile("../../docs/reference/matching.md")
+	require.NoError(t, err)
+	_, section, _ := strings.Cut(string(page), "## Entries for common programs")
+	section, _, _ = strings.Cut(section, "\n#")
+	entries := regexp.MustCompile("(?m)^\\|[^|]*\\| `([^`]+)`").FindAllStringSubmatch(section, -1)
+	require.NotEmpty(t, entries)
+	for _, entry := range entries {
+		m := New(reclaim.ConfigFor(entry[1:]))
+		require.True(t, slices.ContainsFunc(conformanceRows(t), func(row conformanceRow) bool {
+			_, reason, _ := strings.Cut(row.Row["rule"], ":")
+			return slices.Contains(m.Config().Entries(), reason) && format(m.Judge(row.process(t))) == row.Row["rule"]
+		}), entry[1])
+	}
+}
+
 // format formats a verdict like the table.
 func format(v Verdict) string {
 	switch {
@@ -50,7 +69,7 @@ func format(v Verdict) string {
 	}
 	return map[Ignored]string{
 		IgnoredZombie: "zombie", IgnoredKernelThread: "kernel-thread", IgnoredKernelHelper: "kernel-helper", IgnoredPod: "pod",
-		IgnoredMachinery: "machinery", IgnoredUpdates: "machinery",
+		IgnoredMachinery: "machinery", IgnoredUpdates: "machinery", IgnoredAvahi: "machinery",
 	}[v.Ignored]
 }
 

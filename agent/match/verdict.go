@@ -12,6 +12,7 @@ const (
 	IgnoredPod          Ignored = "a process of one of the cluster's pods"
 	IgnoredMachinery    Ignored = "a component of the node, such as the kubelet"
 	IgnoredUpdates      Ignored = "an update service of the system"
+	IgnoredAvahi        Ignored = "the system's avahi service, whose arguments show the host name"
 )
 
 // Verdict is the decision about one process.
@@ -46,8 +47,10 @@ func ignored(p Process) Ignored {
 		return IgnoredPod
 	case p.Vantage.machinery(p.Comm, p.Cgroups):
 		return IgnoredMachinery
-	case p.Vantage.updates(p.Cgroups):
+	case p.Vantage.inSystemUnit(p.Cgroups, updateUnit.MatchString):
 		return IgnoredUpdates
+	case p.Vantage.inSystemUnit(p.Cgroups, isAvahi):
+		return IgnoredAvahi
 	}
 	return ""
 }

@@ -43,23 +43,24 @@ read_status() {
 }
 
 # is_owners reports whether a process can belong to the owner. It excludes zombies, processes that
-# the kernel started, container runtimes and the system's updates. Pods of this cluster do not run
-# before the machine has joined.
+# the kernel started, container runtimes, the system's updates and avahi. Pods of this cluster do not
+# run before the machine has joined.
 is_owners() {
   case $comm in k0s | kubelet | containerd | containerd-shim | crio | conmon | runc | crun | "runc:["* | 5spot-reclaim-a) return 1 ;; esac
-  if is_update "$1"; then return 1; fi
+  if is_system_service "$1"; then return 1; fi
   read_status "$1"
   case $parent:$state:$threads in :* | 0:* | *:Z:1) return 1 ;; esac
   while [ "${parent:-1}" -gt 2 ]; do read_status "$root/proc/$parent"; done
   [ "$parent" != 2 ] || ! is_kernel_thread "$root/proc/2"
 }
 
-# is_update reports whether a process belongs to an update service of the host, whose arguments name
-# packages and keyrings. A unit of the same name in a user's systemd is the owner's.
-is_update() {
+# is_system_service reports whether a process belongs to an update service of the host, whose
+# arguments name packages and keyrings, or to avahi, whose arguments show the host name. A unit of
+# the same name in a user's systemd is the owner's.
+is_system_service() {
   apt='apt-(daily|daily-upgrade|listchanges|news)|unattended-upgrades|esm-cache|ua-timer|update-notifier-(download|motd)'
   dnf='dnf5?-(makecache|automatic(-download|-install|-notifyonly)?)|dnf5daemon-server|rhsmcertd|rpm-ostreed(-automatic)?'
-  services="($apt|$dnf|packagekit|flatpak-system-helper|fwupd(-refresh)?|snapd)\.service"
+  services="($apt|$dnf|packagekit|flatpak-system-helper|fwupd(-refresh)?|snapd|avahi-daemon)\.service"
   grep -Eqs "^[0-9]+:[^:]*:/system\.slice/($services|snap-[^/]+\.mount|snap\.[^/.]+\.hook\.[^/]+\.scope)(/|$)" "$1/cgroup"
 }
 
@@ -170,6 +171,18 @@ ancestors() {
   done
 }
 
+# refuse_program ENTRY PID exits with PROGRAM_RUNS. The name of the process goes to the journal only:
+# it may be a program that is not listed, which the cluster must not learn about. Arguments are never
+# logged, because they may contain secrets.
+refuse_program() {
+  case $1 in
+    "argv "*) part=arguments cause="a program whose arguments contain ${1#* }" ;;
+    *) part=name cause=${1#* } ;;
+  esac
+  say "Process $2 ($comm) matches \"${1#* }\" of spec.killIfCommands by its $part" 2>/dev/null
+  refuse $PROGRAM_RUNS "$cause runs (process $2)"
+}
+
 # check_programs exits with PROGRAM_RUNS if a process of the owner matches an entry.
 check_programs() {
   set --
@@ -185,7 +198,7 @@ check_programs() {
     for entry; do
       if ! matches "$entry" || ! is_owners "$process"; then continue; fi
       case $started_by in *" ${process##*/} "*) continue 2 ;; esac
-      refuse $PROGRAM_RUNS "${entry#* } runs (process ${process##*/})"
+      refuse_program "$entry" "$pid"
     done
   done
 }

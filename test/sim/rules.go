@@ -7,6 +7,7 @@ import (
 	eventsv1 "k8s.io/api/events/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/internal/times"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
@@ -214,7 +215,7 @@ func (w *World) eventStored(event *eventsv1.Event) {
 func (h *Host) needed() bool {
 	listed := h.agent.entries
 	if h.scheduled != nil && !h.agent.armed {
-		listed = h.scheduled.Spec.KillIfCommands
+		listed = reclaim.ConfigFor(h.scheduled.Spec.KillIfCommands).Entries()
 	}
 	return !h.w.options.Flags.SuspendEject &&
 		slices.ContainsFunc(listed, func(entry string) bool {

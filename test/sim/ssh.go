@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
@@ -105,7 +106,7 @@ func (h *Host) refusal(config *unstructured.Unstructured) int {
 	switch {
 	case h.has(KeepFile):
 		return hostscripts.StatusKept
-	case sm != nil && slices.ContainsFunc(sm.Spec.KillIfCommands, func(entry string) bool { return h.Runs(entry) && !h.Tolerates(entry) }):
+	case sm != nil && slices.ContainsFunc(reclaim.ConfigFor(sm.Spec.KillIfCommands).Entries(), func(entry string) bool { return h.Runs(entry) && !h.Tolerates(entry) }):
 		return hostscripts.StatusProgramRuns
 	case h.k0s != nil && h.k0s.machine != config.GetName():
 		return hostscripts.StatusUnchecked

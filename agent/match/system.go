@@ -17,11 +17,15 @@ var updateUnit = regexp.MustCompile(`^((` +
 	`packagekit|flatpak-system-helper|fwupd(-refresh)?|snapd` +
 	`)\.service|snap-[^/]+\.mount|snap\.[^/.]+\.hook\.[^/]+\.scope)$`)
 
-// updates reports whether a process belongs to an update service of the host. A unit of the same
-// name in a user's systemd or in a container is the owner's.
-func (v Vantage) updates(cgroups []procfs.Cgroup) bool {
+// isAvahi reports whether a unit is the mDNS responder. It shows the host name in its arguments, so
+// "idea" would always match on a host named ideacentre.
+func isAvahi(unit string) bool { return unit == "avahi-daemon.service" }
+
+// inSystemUnit reports whether a process belongs to a system unit of the host that is wanted. A unit
+// of the same name in a user's systemd or in a container is the owner's.
+func (v Vantage) inSystemUnit(cgroups []procfs.Cgroup, wanted func(unit string) bool) bool {
 	return slices.ContainsFunc(cgroups, func(cgroup procfs.Cgroup) bool {
 		path, _ := v.absolute(cgroup)
-		return len(path) > 1 && path[0] == "system.slice" && updateUnit.MatchString(path[1])
+		return len(path) > 1 && path[0] == "system.slice" && wanted(path[1])
 	})
 }
