@@ -32,7 +32,7 @@ scan() { run --separate-stderr "$TOOL" --once --dry-run --config "$CONFIG" "$@";
 @test "an invalid argument gives exit status 2 and one sentence with the remedy" {
   local arguments
   for arguments in '--frequency 3' 'stray' '--config' '--interval-ms 9' '--interval-ms 60001' '--interval-ms 0x20' '--interval-ms -5' \
-    '--interval-ms 18446744073709551866'; do
+    '--config=' '--interval-ms=9' '--once=no' '--frequency=3' '--interval-ms 18446744073709551866'; do
     # shellcheck disable=SC2086 # several arguments
     scan $arguments
     [ "$status" -eq 2 ]
@@ -87,6 +87,33 @@ only() {
   [[ $output == *'kubectl is missing; install it'* ]]
   PATH=$ONLY run "$TOOL" --dry-run --once --config "$CONFIG"
   [ "$status" -eq 1 ]
+}
+
+@test "k0s kubectl writes the request, but only if there is no kubectl" {
+  local flags=(--once "--config=$CONFIG" --node-name=ws-1 "--kubeconfig=$CONFIG")
+  idler
+  own idea
+  config "match_commands = ['$OWN']"
+  start "$OWN"
+  stub k0s 'echo "7 uid-1 "'
+  stub kubectl 'echo "7 uid-1 "'
+  run -0 "$TOOL" "${flags[@]}"
+  [ -z "$(calls k0s)" ]
+  only env bash tr mktemp rm pgrep k0s
+  PATH=$ONLY run -0 "$TOOL" "${flags[@]}"
+  run calls k0s
+  [[ ${lines[1]} == "kubectl --kubeconfig=$CONFIG "*' annotate node ws-1 '*reclaim-requested=true* ]]
+}
+
+@test "a value may follow its flag after an equals sign" {
+  cp "$CONFIG" "$BATS_TEST_TMPDIR/a=b c.toml"
+  HOME=$BATS_TEST_TMPDIR run -1 "$TOOL" --once=true --dry-run=client '--config=~/a=b c.toml' --interval-ms=20
+  [[ $output == *'every 20 ms'* ]]
+}
+
+@test "--help fits 100 columns" {
+  run -0 "$TOOL" --help
+  for line in "${lines[@]}"; do ((${#line} <= 100)); done
 }
 
 @test "the pgrep of busybox is refused at the start" {

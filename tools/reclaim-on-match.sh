@@ -29,45 +29,62 @@ readonly TAKES_VALUE='^(-[WXIr]|--(require|import|loader)|-([^-].*)?o)$'
 
 usage() {
   cat <<'HELP'
-Usage: reclaim-on-match.sh --node-name NAME [--config FILE] [--kubeconfig FILE] [--once] [--dry-run] [--interval-ms N]
+Usage: reclaim-on-match.sh --dry-run [--once] [--config FILE] [FLAG]...
+       reclaim-on-match.sh --node-name NAME [--config FILE] [FLAG]...
 
-Watches this machine's processes. When one matches, it writes the three 5spot.finos.org/reclaim-* annotations on the machine's own
-Node, once, and exits: the controller removes the machine from the cluster. An existing request is never overwritten.
+Watches this machine's processes. When one matches, the script writes a reclaim request (three
+5spot.finos.org/reclaim-* annotations) to the machine's own Node and exits. The controller then
+removes the machine from the cluster. An existing request is never overwritten.
 
-While it watches, it reports itself on the Node as an armed agent with its own list, so that the Node takes pods. That expires two
-minutes after its end. It reports nothing with --once or --dry-run, or while the agent is armed.
+While it watches, the script reports itself on the Node as an armed agent, so that the Node is
+schedulable. The report expires two minutes after the script exits. Nothing is reported with --once
+or --dry-run, or while the real agent is armed.
 
-  --node-name NAME    this machine's Node (with k0smotron the name of its Machine, not the host name); not needed with --dry-run
-  --config FILE       what to look for (default /etc/5spot/reclaim.toml)
-  --kubeconfig FILE   the node's own credential (default the first that exists of kubelet.conf in the --data-dir of k0s,
-                      /var/lib/k0s/kubelet.conf and /etc/kubernetes/kubelet.conf)
-  --once              scan once instead of until a process matches
-  --dry-run           print what would be written, write nothing; needs no cluster
-  --interval-ms N     time between two scans, 10 to 60000, instead of the file's poll_interval_ms
+Examples
+  # In a clone: list all running programs that would reclaim this computer
+  tools/reclaim-on-match.sh --once --dry-run --config deploy/node-agent/reclaim.toml
+
+  # On a lent workstation: watch, and reclaim it when a listed program starts
+  sudo ./reclaim-on-match.sh --node-name ws-1 --config reclaim.toml
+
+Flags (--flag VALUE or --flag=VALUE)
+  --node-name NAME    Name of this machine's Node. With k0smotron, this is the name of the Machine,
+                      not the host name
+  --config FILE       Programs to look for (default /etc/5spot/reclaim.toml)
+  --kubeconfig FILE   The kubelet's credential (default: the first kubelet.conf in the --data-dir of
+                      k0s, /var/lib/k0s or /etc/kubernetes)
+  --once              Scan once, instead of waiting for a match
+  --dry-run           Print the request instead of writing it, so that no cluster is needed. With
+                      --once, also list every process that matches
+  --interval-ms N     Milliseconds between scans, 10 to 60000 (default: poll_interval_ms)
 
 Exit status
-  0  a process matched and the request is written (with --dry-run: would be)
+  0  a process matched, and the request was written (with --dry-run: printed)
   1  nothing matched (--once)
-  2  wrong usage
-  3  the configuration is refused; the message names file, line and key
-  4  the Node already carried a request; nothing is written
-  5  the request cannot be written: no such Node, no permission, Node replaced meanwhile
-  6  a tool is missing or of the wrong kind, or the processes of this machine cannot be seen (with --once: one of them)
-  129, 130, 143  ended by HUP, INT, TERM
+  2  the command line is invalid
+  3  the configuration is invalid; the message names the file, line and key
+  4  the Node already has a request, so nothing was written
+  5  the request cannot be written: the Node is missing or was replaced, or permission is denied
+  6  a required tool is missing or unsuitable, or processes cannot be read (with --once: even one)
+  129, 130, 143  stopped by SIGHUP, SIGINT or SIGTERM
 
-The configuration: a subset of TOML
-  match_commands = ["java", 'idea']            command names, equal byte for byte
-  match_argv_substrings = ["com.intellij"]     fixed strings within the arguments, joined by one space
-  poll_interval_ms = 250                       plain decimal digits
-Arrays may span lines, have comments and a final comma. The file has at most 512 KiB. An entry that cannot be used, and those after
-the first 200 of both lists, are skipped with a warning. If none is left, the file is refused.
-Refused, though TOML: quoted and dotted keys, tables, """ and ''' strings, other forms of a number.
+Configuration (a subset of TOML, at most 512 KiB)
+  match_commands = ["idea", 'code']          exact command names
+  match_argv_substrings = ["com.intellij"]   fixed strings in the arguments, joined by one space
+  poll_interval_ms = 250                     a plain decimal number
+Arrays may span lines, and may have comments and a trailing comma. Invalid entries, and all entries
+after the first 200, are skipped with a warning. If no entry is left, the file is refused.
+Refused, though TOML allows them: quoted or dotted keys, tables, triple-quoted strings, and other
+number formats.
 
 Limits
-  pgrep reads the first 128 KiB of a process's arguments. A program that starts and ends between two scans is not seen. Ancestors of this
-  script never match: start it from a terminal inside an IDE, and that IDE is not seen. An unreachable API server is retried until
-  it answers.
-Needs bash 4.4, coreutils, pgrep of procps, and kubectl.
+  Only the first 128 KiB of a process's arguments are searched.
+  A program that starts and exits between two scans is missed.
+  The script's ancestors never match, so do not start it from a terminal inside a listed IDE.
+  If the API server is unreachable, the script retries until it answers.
+
+Requires bash 4.4, coreutils and pgrep from procps. Without --dry-run, it also requires kubectl or
+k0s, whose "k0s kubectl" is used if kubectl is not on the PATH.
 HELP
 }
 
@@ -197,6 +214,7 @@ read_entry() {
   fi
   strip "$entry"
   "check_$key"
+  [[ ! ${bare,,} =~ ^comm($BLANKS)?: ]] || doubt='comm: only works in spec.killIfCommands; in this file, put the name alone into match_commands'
   [[ -z $nul && $entry != *$'\n'* ]] || fault='an entry is one line without NUL'
   if [[ -n $fault ]]; then
     : "${skipped:=$config_file:$line_number: $key: $shown: $fault}"
@@ -213,6 +231,7 @@ check_match_commands() {
   [[ $bare != */* ]] || fault="a command name has no '/'; give the last part of the path, or use match_argv_substrings"
   [[ ! $bare =~ $MACHINERY && $bare != systemd && $bare != init ]] || fault="always runs on a node, so it can't show that the owner is back; remove it"
   [[ $bare == "$entry" ]] || doubt='also matches without the quotes and blanks around it; remove them'
+  [[ $bare != [=!]* ]] || doubt='is taken literally, because entries have no operators; give the name alone'
   [[ $bare != *[*?]* && $bare != ^* ]] ||
     doubt='is compared letter by letter, not as a pattern; give the whole name, or search the arguments for its fixed part'
   [[ $bare != *' -'* && ($bare != *' '* || ${#bare} -le $COMM_BYTES) ]] ||
@@ -367,11 +386,12 @@ readonly CONTAINER='/[^/.:]*[0-9a-f]{32}/'
 readonly OWNERS_PATH='^/(user\.slice|machine\.slice|machine|docker|lxc|libpod_parent)/'
 readonly POD_PATH="^(/kata_overhead|/k8s\.io|$GROUP*(/kubepods|/([^/]*-)?kubepods\.slice|(/[^/]+\.service)?/([^/:]*-)?kubepods[^/:]*:[^/:]*:[^/:]*))(/|$)"
 readonly SERVICES='(k0sworker|k0scontroller|kubelet|containerd|crio|5spot-guard|5spot-protect|5spot-network)'
-# The arguments of the system's update services name packages and keyrings.
+# The arguments of the system's update services name packages and keyrings, and those of avahi show
+# the host name.
 readonly APT='apt-(daily|daily-upgrade|listchanges|news)|unattended-upgrades|esm-cache|ua-timer|update-notifier-(download|motd)'
 readonly DNF='dnf5?-(makecache|automatic(-download|-install|-notifyonly)?)|dnf5daemon-server|rhsmcertd|rpm-ostreed(-automatic)?'
 readonly UPDATES="($APT|$DNF|packagekit|flatpak-system-helper|fwupd(-refresh)?|snapd)\.service|snap-[^/]+\.mount|snap\.[^/.]+\.hook\.[^/]+\.scope"
-readonly MACHINERY_PATH="^$GROUP+/$SERVICES\.service(/|$)|^$GROUP*/$SERVICES$|^/system\.slice/($UPDATES)(/|$)"
+readonly MACHINERY_PATH="^$GROUP+/$SERVICES\.service(/|$)|^$GROUP*/$SERVICES$|^/system\.slice/($UPDATES|avahi-daemon\.service)(/|$)"
 
 # read_comm sets comm, without the newline that the kernel appends.
 read_comm() {
@@ -533,18 +553,64 @@ candidates() {
   done
 }
 
-# sweep sets pid, comm and entry of the first match. Names are checked first, because reading
-# arguments is slower and can block.
+# sweep COMMAND runs the command for each match, with pid, comm and entry set, until it succeeds.
+# Names are checked first, because reading arguments is slower and can block.
 sweep() {
   if ((${#COMMANDS[@]})); then
     candidates command -x "$commands_regex"
-    for pid in "${found[@]}"; do matches command "$pid" && return; done
+    for pid in "${found[@]}"; do matches command "$pid" && "$1" && return; done
   fi
   if ((${#SUBSTRINGS[@]})); then
     candidates substring -f "$substrings_regex"
-    for pid in "${found[@]}"; do matches substring "$pid" && return; done
+    for pid in "${found[@]}"; do matches substring "$pid" && "$1" && return; done
   fi
   return 1
+}
+
+# log_match logs the process that has matched, and sets matched_at and reason for the request.
+log_match() {
+  now matched_at
+  clean "process-match: $entry"
+  printf -v comm '%q' "$comm"
+  log_at "$matched_at" "match: pid $pid, name $comm, $reason"
+}
+
+# list_match logs each process once, and always fails so that the sweep continues. The request is
+# that of the first match, as without --dry-run.
+list_match() {
+  if ((${#listed[@]} == 0)); then
+    log_match
+  elif [[ -z ${listed[pid]-} ]]; then
+    (log_match)
+  fi
+  listed[pid]=1
+  return 1
+}
+
+# note_ancestors names the listed programs that this script ignores because it runs inside them,
+# such as an IDE with a terminal.
+note_ancestors() {
+  local pid=$$ comm entry state parent flags threads started
+  while read_stat "$pid" && ((parent > 1)); do
+    pid=$parent
+    read_comm "$pid"
+    if first_command "$pid" && is_owners "$pid"; then
+      log "note: pid $pid, name ${comm@Q}, is ignored because it started this script; the agent would match it"
+    fi
+  done
+}
+
+# find_match logs the first match, or all matches with --once --dry-run. It fails if there is none.
+find_match() {
+  local listed=()
+  if [[ -z $once || -z $dry_run ]]; then
+    sweep log_match
+    return
+  fi
+  sweep list_match
+  note_ancestors
+  ((${#listed[@]})) || return 1
+  [[ $blocked == ' ' ]] || log "warning: process ${blocked##*:}cannot be read, so the list may be incomplete"
 }
 
 # pause MS sleeps without a child process, so that a signal takes effect immediately and no process
@@ -563,7 +629,7 @@ wait_for_match() {
   commands_regex+="|$regex"
   pattern "$PATTERN_BYTES" "${SUBSTRINGS[@]}"
   substrings_regex=$regex
-  until sweep; do
+  until find_match; do
     [[ -z $once || $blocked == ' ' ]] || die "$CANNOT_WATCH" "process ${blocked##*:}cannot be read and may match; no other does"
     [[ -z $once ]] || return 1
     [[ -n $dry_run$reporter ]] || start_reporter
@@ -585,11 +651,13 @@ clean() {
   reason=${reason:0:end}
 }
 
+KUBECTL=(kubectl)
+
 # kube runs kubectl in the background, so that a signal takes effect immediately. Its output is in
 # $scratch/out and $scratch/err. The timeout is longer than the API server's own for a write, 34 s.
 # Otherwise a slow admission webhook would make every attempt fail.
 kube() {
-  kubectl --kubeconfig="$kubeconfig" --cache-dir="$scratch/cache" --request-timeout=40s "$@" >"$scratch/out" 2>"$scratch/err" &
+  "${KUBECTL[@]}" --kubeconfig="$kubeconfig" --cache-dir="$scratch/cache" --request-timeout=40s "$@" >"$scratch/out" 2>"$scratch/err" &
   child=$!
   wait "$child"
   local status=$?
@@ -694,16 +762,22 @@ stop_reporter() {
 # ------------------------------------------------------------------------------------------------------------------ starting and ending
 
 parse_flags() {
+  local value
   while (($#)); do
     case $1 in
       --help | -h) usage && exit ;;
-      --once) once=1 ;;
-      --dry-run) dry_run=1 ;;
+      --once | --once=true) once=1 ;;
+      --dry-run | --dry-run=true | --dry-run=client) dry_run=1 ;;
       --config | --node-name | --kubeconfig | --interval-ms)
-        [[ -n ${2-} ]] || die "$BAD_USAGE" "$1 needs a value; see --help"
-        take_value "$1" "$2"
+        take_value "$1" "${2-}"
         shift
         ;;
+      --config=* | --node-name=* | --kubeconfig=* | --interval-ms=*)
+        value=${1#*=}
+        [[ $value != [~]/* ]] || value=~/${value:2} # the caller's shell does not expand it after '='
+        take_value "${1%%=*}" "$value"
+        ;;
+      --once=* | --dry-run=*) die "$BAD_USAGE" "${1%%=*} takes no value; give the flag alone, or leave it out" ;;
       *) die "$BAD_USAGE" "unknown argument '$1'; see --help" ;;
     esac
     shift
@@ -711,6 +785,7 @@ parse_flags() {
 }
 
 take_value() {
+  [[ -n $2 ]] || die "$BAD_USAGE" "$1 needs a value; see --help"
   case $1 in
     --config) config=$2 ;;
     --node-name) node_name=$2 ;;
@@ -723,7 +798,7 @@ check_flags() {
   [[ -z $interval ]] || { [[ $interval != *[!0-9]* ]] && in_range "$interval"; } ||
     die "$BAD_USAGE" "--interval-ms: '$interval' is not a number from $MIN_INTERVAL_MS to $MAX_INTERVAL_MS"
   [[ -z $dry_run ]] || return 0
-  [[ -n $node_name ]] || die "$BAD_USAGE" "--node-name is missing: the name of this machine's Node; or --dry-run"
+  [[ -n $node_name ]] || die "$BAD_USAGE" "--node-name is missing; give the name of this machine's Node, or use --dry-run"
   [[ $node_name =~ ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$ ]] || die "$BAD_USAGE" "--node-name: '$node_name' cannot be the name of a Node"
   [[ -n $kubeconfig ]] || find_kubeconfig /etc/systemd/system/k0sworker.service
   [[ -f $kubeconfig && -r $kubeconfig ]] || die "$BAD_USAGE" "--kubeconfig: $kubeconfig is not a readable file"
@@ -743,10 +818,18 @@ find_kubeconfig() {
 check_tools() {
   local tool
   ((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1] >= 404)) || die "$CANNOT_WATCH" "bash $BASH_VERSION is too old; 4.4 is needed"
-  for tool in pgrep tr mktemp rm ${dry_run:-kubectl}; do
-    [[ $tool == 1 ]] || type -P "$tool" >/dev/null || die "$CANNOT_WATCH" "$tool is missing; install it"
+  for tool in pgrep tr mktemp rm; do
+    type -P "$tool" >/dev/null || die "$CANNOT_WATCH" "$tool is missing; install it"
   done
   [[ $(pgrep --version 2>&1) == *procps* ]] || die "$CANNOT_WATCH" "pgrep is not that of procps and may find less; install procps"
+  [[ -n $dry_run ]] || find_kubectl
+}
+
+# find_kubectl falls back to the kubectl that is built into k0s, because a worker often has no other.
+find_kubectl() {
+  if type -P kubectl >/dev/null; then return; fi
+  type -P k0s >/dev/null || die "$CANNOT_WATCH" "kubectl is missing; install it, or add the directory of k0s to PATH"
+  KUBECTL=(k0s kubectl)
 }
 
 # check_view fails if other processes are hidden, by hidepid or a PID namespace. Otherwise nothing
@@ -793,10 +876,6 @@ main() {
   log "armed: ${#COMMANDS[@]} command names, ${#SUBSTRINGS[@]} argument substrings, every $INTERVAL_MS ms"
   ((${#COMMANDS[@]} + ${#SUBSTRINGS[@]})) || log "both lists are empty: nothing can match"
   if ! wait_for_match; then log "nothing matched" && exit "$NOTHING_MATCHED"; fi
-  now matched_at
-  clean "process-match: $entry"
-  printf -v comm '%q' "$comm"
-  log_at "$matched_at" "match: pid $pid, name $comm, $reason"
   if [[ -n $dry_run ]]; then show_request && exit; fi
   stop_reporter # its write would conflict with the request
   make_scratch
