@@ -14,6 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/config"
 	"5spot.finos.org/node-reclaim/agent/match"
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/internal/help"
 )
 
 // report is the output of check.
@@ -33,7 +34,13 @@ func checkCommand(env Env, o *options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check",
 		Short: "Validate the configuration and list the running processes that match it",
-		Args:  cobra.NoArgs,
+		Long: `Validate the configuration file, and list the running processes that would reclaim this machine.
+The command changes nothing, and needs neither root nor a cluster.
+
+The exit code is 3 if a process matches, and 2 if the configuration is invalid.`,
+		Example: `  5spot-reclaim-agent check
+  5spot-reclaim-agent check --config reclaim.toml -o json`,
+		Args: help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			print, known := map[string]func(io.Writer, report) error{"text": printReport, "json": encode[report]}[output]
 			if !known {
@@ -52,7 +59,7 @@ func checkCommand(env Env, o *options) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&output, "output", "o", "text", "text or json")
+	cmd.Flags().StringVarP(&output, "output", "o", "text", "Output format: text or json")
 	return cmd
 }
 

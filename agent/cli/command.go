@@ -12,6 +12,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/internal/help"
 	"5spot.finos.org/node-reclaim/internal/version"
 )
 
@@ -59,10 +60,19 @@ type options struct {
 	skipHostID  bool
 }
 
-const long = `Runs on a workstation that is lent to a Kubernetes cluster. When one of the owner's programs starts, the agent annotates its own Node,
-and the controller removes the machine from the cluster.
+const long = `The agent runs on a workstation that is lent to a Kubernetes cluster. When one of the owner's
+programs starts, the agent annotates its own Node, and the controller removes the machine from the
+cluster.
 
-Exit codes: 0 success; 1 failure; 2 invalid command line or configuration; 3 (check, explain) a running process matches. "status --help" has those of status.`
+Exit codes (see "status --help" for those of status):
+  0  success
+  1  failure
+  2  the command line or the configuration is invalid
+  3  check or explain found a running process that matches`
+
+const examples = `  5spot-reclaim-agent check          # list the running programs that match
+  sudo 5spot-reclaim-agent status    # show whether this machine is lent
+  sudo 5spot-reclaim-agent reclaim   # take the machine back now`
 
 // errReported sets the exit code of a command that has already printed its result.
 var errReported = errors.New("reported")
@@ -88,8 +98,9 @@ func newRoot(env Env, understood *bool) *cobra.Command {
 	o := &options{}
 	root := &cobra.Command{
 		Use:              "5spot-reclaim-agent",
-		Short:            "Requests that a lent workstation leaves its cluster when its owner starts to work",
+		Short:            "Reclaim a lent workstation when its owner starts to work",
 		Long:             long,
+		Example:          examples,
 		SilenceErrors:    true,
 		SilenceUsage:     true,
 		PersistentPreRun: func(*cobra.Command, []string) { *understood = true },
@@ -97,12 +108,14 @@ func newRoot(env Env, understood *bool) *cobra.Command {
 	root.SetOut(env.Out)
 	root.SetErr(env.Err)
 	flags := root.PersistentFlags()
-	flags.StringVar(&o.config, "config", reclaim.ConfigPath, "the configuration file")
-	flags.StringArrayVar(&o.kubeconfigs, "kubeconfig", node.DefaultKubeconfigs(), "the kubelet's kubeconfig; if given several times, the first that exists")
-	flags.StringVar(&o.nodeName, "node-name", "", "the name of this machine's Node (default: the one in the kubelet's client certificate)")
-	flags.BoolVar(&o.skipHostID, "skip-host-id-check", false, "do not check that the Node has this host's machine id")
+	flags.StringVar(&o.config, "config", reclaim.ConfigPath, "Path to the configuration file")
+	flags.StringArrayVar(&o.kubeconfigs, "kubeconfig", node.DefaultKubeconfigs(), "Path to the kubelet's kubeconfig. If the flag is repeated, the first file that exists is used")
+	flags.StringVar(&o.nodeName, "node-name", "", "Name of this machine's Node (default: the name in the kubelet's client certificate)")
+	flags.BoolVar(&o.skipHostID, "skip-host-id-check", false, "Do not check that the Node has this host's machine ID")
 	root.AddCommand(runCommand(env, o), checkCommand(env, o), explainCommand(env, o), reclaimCommand(env, o), statusCommand(env, o),
-		syncCommand(env), uninstallCommand(env), version.Command())
+		syncCommand(env), uninstallCommand(env))
+	version.AddTo(root)
+	help.Install(root, "config", "kubeconfig", "node-name", "skip-host-id-check")
 	return root
 }
 

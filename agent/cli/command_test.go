@@ -204,13 +204,13 @@ func TestLogger_WritesJournalPriorities(t *testing.T) {
 	} {
 		h := newHost(t)
 		h.env.Journal = true
-		log, err := logger(h.env, tt.format)
+		log, err := logOptions{format: tt.format}.logger(h.env)
 		require.NoError(t, err)
 		log.Log(t.Context(), tt.level, "hello", "comm", "\xff\n")
 		require.Equal(t, tt.want, h.err.String())
 	}
 	var out bytes.Buffer
-	log, err := logger(Env{Err: io.Writer(&out), Getenv: func(string) string { return "" }}, "text")
+	log, err := logOptions{format: "text"}.logger(Env{Err: io.Writer(&out), Getenv: func(string) string { return "" }})
 	require.NoError(t, err)
 	log.LogAttrs(t.Context(), slog.LevelInfo, "hello")
 	require.True(t, strings.HasPrefix(out.String(), "time="))

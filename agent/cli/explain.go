@@ -9,13 +9,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/agent/match"
+	"5spot.finos.org/node-reclaim/internal/help"
 )
 
 func explainCommand(env Env, o *options) *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain PID",
 		Short: "Explain whether a running process matches the configuration, and why",
-		Args:  cobra.ExactArgs(1),
+		Long: `Show the command name, arguments and cgroup of a process, and which entry it matches or why it is
+ignored. The exit code is 3 if the process would reclaim this machine.`,
+		Example: `  5spot-reclaim-agent explain 4711 --config reclaim.toml`,
+		Args:    help.OneArg("the PID of one process", "4711"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			pid, err := strconv.Atoi(args[0])
 			if err != nil || pid < 1 {

@@ -19,10 +19,15 @@ const keepHint = "This machine can join again later. To prevent that: sudo touch
 func reclaimCommand(env Env, o *options) *cobra.Command {
 	return &cobra.Command{
 		Use:   "reclaim [REASON]...",
-		Short: "Request that this machine leaves the cluster now",
-		Long: `Annotates this machine's Node as if a program had matched, with the reason "manual: REASON" (default: "requested on the host").
-An existing request is not overwritten. If the controller has not acted after five seconds, the host's guard ends the pods and cleans the host.
-Without a guard, the command retries until the API server answers; Ctrl-C ends it.`,
+		Short: "Request this machine's removal from the cluster now",
+		Long: `Request this machine's removal as if a listed program had started. The request has the reason
+"manual: REASON", by default "manual: requested on the host". An existing request is kept.
+
+If the controller has not acted after five seconds, the host's guard kills the pods and cleans the
+host. On a host without a guard, the command retries until the API server answers or you press
+Ctrl-C.`,
+		Example: `  sudo 5spot-reclaim-agent reclaim
+  sudo 5spot-reclaim-agent reclaim "video call"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			reason := strings.Join(args, " ")
 			if reason == "" {

@@ -21,19 +21,24 @@ import (
 	"5spot.finos.org/node-reclaim/agent/sdnotify"
 	"5spot.finos.org/node-reclaim/agent/watch"
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/internal/help"
 )
 
 func runCommand(env Env, o *options) *cobra.Command {
-	var format string
+	var logging *logOptions
 	var poll bool
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "Watch for the owner's programs, and request to leave the cluster when one starts",
-		Long: `Runs until SIGTERM, normally as a systemd service. Changes of the configuration file are detected; SIGHUP also reloads it.
-Without a Node, a credential or an entry to match, the agent keeps running and waits.`,
-		Args: cobra.NoArgs,
+		Short: "Watch for the owner's programs, and reclaim the machine when one starts",
+		Long: `Watch for the owner's programs, and request this machine's removal from the cluster when one starts.
+The command normally runs as a systemd service, and exits on SIGTERM.
+
+The agent reloads its configuration file when the file changes, and on SIGHUP. If there is no Node,
+no credential or no entry to match, the agent keeps running and waits.`,
+		Example: `  sudo 5spot-reclaim-agent run --config reclaim.toml --log-level debug`,
+		Args:    help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log, err := logger(env, format)
+			log, err := logging.logger(env)
 			if err != nil {
 				return err
 			}
@@ -42,8 +47,8 @@ Without a Node, a credential or an entry to match, the agent keeps running and w
 			return run(cmd.Context(), env, o, poll, log)
 		},
 	}
-	cmd.Flags().StringVar(&format, "log-format", "text", "text or json")
-	cmd.Flags().BoolVar(&poll, "poll", false, "scan /proc at an interval instead of subscribing to the kernel's process events")
+	logging = addLogFlags(cmd)
+	cmd.Flags().BoolVar(&poll, "poll", false, "Scan /proc at an interval instead of subscribing to the kernel's process events")
 	return cmd
 }
 

@@ -16,6 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/desk"
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/internal/help"
 )
 
 // statusTimeout is how long status waits for the API server.
@@ -65,9 +66,18 @@ func statusCommand(env Env, o *options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the state of the agent, its configuration and this machine's Node",
-		Long: `Exit codes: 0 the agent watches, or has no entry to match; 1 it does not watch, or the API server does not answer; 2 the configuration
-is invalid; 3 the Node carries a reclaim request; 4 the machine is not lent: it has no Node, or no credential for one.`,
-		Args: cobra.NoArgs,
+		Long: `Show the state of the agent, its configuration and this machine's Node. Run the command as root,
+because it uses the kubelet's credential.
+
+Exit codes:
+  0  the agent is watching, or has no entry to match
+  1  the agent is not watching, or the API server does not answer
+  2  the configuration is invalid
+  3  the Node has a reclaim request
+  4  the machine is not lent: it has no Node, or no credential for one`,
+		Example: `  sudo 5spot-reclaim-agent status
+  sudo 5spot-reclaim-agent status -o json`,
+		Args: help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			print, known := map[string]func(io.Writer, status) error{"text": printStatus, "json": encode[status]}[output]
 			if !known {
@@ -83,7 +93,7 @@ is invalid; 3 the Node carries a reclaim request; 4 the machine is not lent: it 
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&output, "output", "o", "text", "text or json")
+	cmd.Flags().StringVarP(&output, "output", "o", "text", "Output format: text or json")
 	return cmd
 }
 

@@ -18,6 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/installer/hostfs"
 	"5spot.finos.org/node-reclaim/agent/installer/systemd"
 	"5spot.finos.org/node-reclaim/agent/node"
+	"5spot.finos.org/node-reclaim/internal/help"
 	unitfile "5spot.finos.org/node-reclaim/systemd"
 )
 
@@ -25,28 +26,35 @@ import (
 const defaultDaemonSet = "5spot-reclaim-agent"
 
 func syncCommand(env Env) *cobra.Command {
-	var format string
+	var logging *logOptions
 	var ready bool
 	cmd := &cobra.Command{
 		Use:   "sync",
-		Short: "Install the agent on this pod's host while the Node has the label, and uninstall it otherwise",
-		Long: `Runs as the container of the DaemonSet, with the host's directories mounted at their own paths. NODE_NAME and POD_NAMESPACE name the
-Node and the namespace of the DaemonSet, DAEMONSET_NAME the DaemonSet itself. On SIGTERM it uninstalls the agent if the Node, its
-label or the DaemonSet is gone.`,
-		Args: cobra.NoArgs,
+		Short: "Install and update the agent on a host (run by the DaemonSet)",
+		Long: `Keep the agent installed on this pod's host while the Node has the agent's label. The DaemonSet runs
+this command, with the host's directories mounted at their original paths. On SIGTERM, the command
+uninstalls the agent if the Node, its label or the DaemonSet is gone.
+
+Environment variables:
+  NODE_NAME       name of the Node (required)
+  POD_NAMESPACE   namespace of the DaemonSet (required)
+  DAEMONSET_NAME  name of the DaemonSet (default 5spot-reclaim-agent)`,
+		Example: `  5spot-reclaim-agent sync --log-format json
+  5spot-reclaim-agent sync --ready`,
+		Args: help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if ready {
 				return installer.Ready(hostfs.At(env.Root), env.Clock.Now())
 			}
-			log, err := logger(env, format)
+			log, err := logging.logger(env)
 			if err != nil {
 				return err
 			}
 			return keepInSync(cmd.Context(), env, log)
 		},
 	}
-	cmd.Flags().StringVar(&format, "log-format", "text", "text or json")
-	cmd.Flags().BoolVar(&ready, "ready", false, "only check whether the agent is installed and running, for a readiness probe")
+	logging = addLogFlags(cmd)
+	cmd.Flags().BoolVar(&ready, "ready", false, "Only check whether the agent is installed and running, for a readiness probe")
 	return cmd
 }
 

@@ -6,17 +6,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/agent/installer"
+	"5spot.finos.org/node-reclaim/internal/help"
 )
 
 func uninstallCommand(env Env) *cobra.Command {
 	return &cobra.Command{
 		Use:   "uninstall",
 		Short: "Uninstall the agent that a DaemonSet has installed on this host",
-		Long: `Stops the agent and removes its files. Files that were changed after the installation stay. The Node and its label are not checked: while
-the DaemonSet has a pod on this host, that pod installs the agent again.`,
-		Args: cobra.NoArgs,
+		Long: `Stop the agent and remove its files, except those that were changed after the installation. The
+command needs no cluster. If the DaemonSet still has a pod on this host, that pod installs the agent
+again.`,
+		Example: `  sudo 5spot-reclaim-agent uninstall`,
+		Args:    help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log, err := logger(env, "text")
+			log, err := logOptions{format: "text"}.logger(env)
 			if err != nil {
 				return err
 			}

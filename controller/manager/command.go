@@ -12,11 +12,14 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client/config"
 
+	"5spot.finos.org/node-reclaim/internal/help"
+	"5spot.finos.org/node-reclaim/internal/loglevel"
 	"5spot.finos.org/node-reclaim/internal/version"
 
 	_ "time/tzdata" // the image holds no zone database
@@ -49,6 +52,8 @@ type Options struct {
 	// LogFormat is text or json. LogTo is where logs are written; nil means standard error.
 	LogFormat string
 	LogTo     io.Writer
+	// LogLevel is the lowest level that is logged. Debug includes the levels V(1) to V(4) of logr.
+	LogLevel slog.Level
 }
 
 // Defaults returns the defaults of the options that Wire reads.
@@ -62,6 +67,7 @@ func Command() *cobra.Command {
 		Use:           "5spot-controller",
 		Short:         "Lends workstations to child clusters on a schedule, and removes one at once when its owner needs it",
 		Long:          long,
+		Example:       examples,
 		Args:          cobra.NoArgs,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -74,33 +80,50 @@ func Command() *cobra.Command {
 			return Run(cmd.Context(), cluster, o)
 		},
 	}
-	flags := command.Flags()
-	flags.StringVar(&kubeconfig, "kubeconfig", "", "kubeconfig of the management cluster; default: KUBECONFIG, then the pod's own ServiceAccount")
-	flags.BoolVar(&o.LeaderElect, "leader-elect", true, "elect a leader among the replicas; the others are on standby")
-	flags.StringVar(&o.LeaderElectionNamespace, "leader-election-namespace", "5spot-system", "namespace of the Lease for leader election")
-	flags.StringVar(&o.Namespace, "namespace", "", "reconcile the ScheduledMachines of this namespace only; empty: all namespaces")
-	flags.BoolVar(&o.SuspendEject, "suspend-eject", false,
-		"suspend the removals that Nodes request; requests stay pending and are handled when the flag is removed. "+
-			"Removals in progress, holds and the kill switch are not affected")
-	flags.DurationVar(&o.PodKillWait, "pod-kill-wait", o.PodKillWait,
-		"how long an emergency removal waits for the Node's pods to end before it deletes the Machine, unless the host's clean-up kills them; 0: no wait")
-	flags.BoolVar(&o.ProbeHosts, "probe-hosts", o.ProbeHosts,
-		"create and delete a Machine only while its host answers over SSH; false if only the infrastructure provider can reach the hosts")
-	flags.DurationVar(&o.AssumeHostOffAfter, "assume-host-off-after", 0,
-		"detach the volumes of a host whose kubelet and SSH port have been silent for this long; a host that still runs can then damage them; 0: never")
-	flags.BoolVar(&o.LateCordon, "late-cordon", false, "cordon a Node after spec.gracefulShutdownTimeout, instead of when its schedule closes")
-	flags.IntVar(&o.MaxJoins, "max-joins", o.MaxJoins, "maximum number of hosts that join at the same time, less than the number of workers of the infrastructure provider; 0: no limit")
-	flags.StringVar(&o.HealthAddress, "health-address", ":8081", "address of /healthz and /readyz; 0: off")
-	flags.StringVar(&o.MetricsAddress, "metrics-address", "127.0.0.1:8080", "address of /metrics; 0: off")
-	flags.StringVar(&o.LogFormat, "log-format", "text", "text or json")
-	command.AddCommand(version.Command())
+	command.Flags().StringVar(&kubeconfig, "kubeconfig", "",
+		"Path to the kubeconfig of the management cluster (default: $KUBECONFIG, then the pod's ServiceAccount)")
+	o.addFlags(command.Flags())
+	version.AddTo(command)
+	help.Install(command)
 	command.CompletionOptions.DisableDefaultCmd = true
 	return command
 }
 
-const long = `Lends workstations to child clusters on a schedule, and removes one at once when its owner needs it.
+func (o *Options) addFlags(flags *pflag.FlagSet) {
+	flags.BoolVar(&o.LeaderElect, "leader-elect", true, "Elect a leader among the replicas")
+	flags.StringVar(&o.LeaderElectionNamespace, "leader-election-namespace", "5spot-system", "Namespace of the Lease")
+	flags.StringVar(&o.Namespace, "namespace", "", "Reconcile only the ScheduledMachines in this namespace (default: all namespaces)")
+	flags.BoolVar(&o.SuspendEject, "suspend-eject", false,
+		"Suspend the removals that Nodes request. Requests stay pending until the flag is removed. "+
+			"Removals in progress, holds and the kill switch are not affected")
+	flags.DurationVar(&o.PodKillWait, "pod-kill-wait", o.PodKillWait,
+		"How long an emergency removal waits for the Node's pods to exit before it deletes the Machine. "+
+			"There is no wait if the value is 0, or if the host's clean-up kills the pods")
+	flags.BoolVar(&o.ProbeHosts, "probe-hosts", o.ProbeHosts,
+		"Create or delete a Machine only while its host answers on the SSH port. Set to false if only the infrastructure provider can reach the hosts")
+	flags.DurationVar(&o.AssumeHostOffAfter, "assume-host-off-after", 0,
+		"Detach the volumes of a host whose kubelet and SSH port have been unresponsive for this long. "+
+			"If the host is still running, it can then corrupt the volumes. 0 means never")
+	flags.BoolVar(&o.LateCordon, "late-cordon", false, "Cordon a Node after spec.gracefulShutdownTimeout, instead of when its schedule closes")
+	flags.IntVar(&o.MaxJoins, "max-joins", o.MaxJoins,
+		"Maximum number of hosts that join at the same time. Keep it below the infrastructure provider's number of workers. 0 means no limit")
+	flags.StringVar(&o.HealthAddress, "health-address", ":8081", "Address on which to serve /healthz and /readyz, or 0 to disable them")
+	flags.StringVar(&o.MetricsAddress, "metrics-address", "127.0.0.1:8080", "Address on which to serve /metrics, or 0 to disable the endpoint")
+	flags.StringVar(&o.LogFormat, "log-format", "text", "Log format: text or json")
+	loglevel.AddFlag(flags, &o.LogLevel)
+}
 
-Every flag can also be set by an environment variable, for example --leader-elect by FIVESPOT_LEADER_ELECT. The command line takes precedence.`
+const long = `The controller lends workstations to child clusters on a schedule, and removes a workstation
+immediately when its owner needs it. It normally runs as a Deployment in the management cluster.
+
+Each setting also has an environment variable, for example FIVESPOT_LEADER_ELECT for --leader-elect.
+The command line takes precedence.`
+
+const examples = `  # Run outside the cluster, with debug messages
+  5spot-controller --kubeconfig management.conf --log-level debug
+
+  # Reconcile one namespace, and log JSON
+  5spot-controller --namespace team-a --log-format json`
 
 func managementCluster(kubeconfig string) (*rest.Config, error) {
 	if kubeconfig == "" {
@@ -141,8 +164,9 @@ func (o Options) logger() logr.Logger {
 	if to == nil {
 		to = os.Stderr
 	}
+	options := &slog.HandlerOptions{Level: o.LogLevel}
 	if o.LogFormat == "json" {
-		return logr.FromSlogHandler(slog.NewJSONHandler(to, nil))
+		return logr.FromSlogHandler(slog.NewJSONHandler(to, options))
 	}
-	return logr.FromSlogHandler(slog.NewTextHandler(to, nil))
+	return logr.FromSlogHandler(slog.NewTextHandler(to, options))
 }

@@ -2,10 +2,14 @@ package manager
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 
+	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
+
+	"5spot.finos.org/node-reclaim/internal/help/helptest"
 )
 
 func TestOptions_RejectsSeveralNamespaces(t *testing.T) {
@@ -28,4 +32,30 @@ func TestCommand_PrintsVersionWithoutCluster(t *testing.T) {
 	command.SetArgs([]string{"version"})
 	require.NoError(t, command.ExecuteContext(t.Context()))
 	require.Regexp(t, `^version: dev\ncommit: .+\ndate: .+\ngo: +go1`, out.String())
+}
+
+func TestCommand_HasHelpAndVersion(t *testing.T) { helptest.Check(t, Command) }
+
+func TestFromEnvironment_IgnoresVersion(t *testing.T) {
+	require.NoError(t, fromEnvironment(Command().Flags(), func(name string) (string, bool) { return "v1.5.0", name == "FIVESPOT_VERSION" }))
+}
+
+func TestLogLevel_FiltersLines(t *testing.T) {
+	for level, lines := range map[string]int{"": 2, "info": 2, "debug": 3, " 'DEBUG'\r": 3, "error": 1} {
+		for _, format := range []string{"text", "json"} {
+			var out strings.Builder
+			var flags pflag.FlagSet
+			o := Options{LogTo: &out}
+			o.addFlags(&flags)
+			require.NoError(t, flags.Set("log-format", format))
+			require.NoError(t, fromEnvironment(&flags, func(name string) (string, bool) { return level, name == "FIVESPOT_LOG_LEVEL" }))
+			log := o.logger()
+			log.V(8).Info("body of a Secret")
+			log.V(1).Info("detail")
+			log.Info("event")
+			log.Error(nil, "fault")
+			require.Equal(t, lines, strings.Count(out.String(), "\n"), "%q: %s", level, &out)
+		}
+	}
+	require.ErrorContains(t, Command().ParseFlags([]string{"--log-level=debug-4"}), "choose debug, info, warn or error")
 }

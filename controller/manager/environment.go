@@ -16,7 +16,7 @@ func fromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 	flags.VisitAll(func(flag *pflag.Flag) {
 		name := "FIVESPOT_" + strings.ToUpper(strings.ReplaceAll(flag.Name, "-", "_"))
 		value, there := lookup(name)
-		if !there || flag.Changed {
+		if !there || flag.Changed || flag.Name == "version" { // scripts keep a release number in FIVESPOT_VERSION
 			return
 		}
 		if err := flag.Value.Set(value); err != nil {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"5spot.finos.org/node-reclaim/internal/help"
 )
 
 // The linker sets these in `make build`; see the Makefile. With `go build` or `go install`, they
@@ -51,13 +53,22 @@ func (b *Build) fromBuildInfo(info *debug.BuildInfo) {
 	}
 }
 
+// AddTo adds the flag --version and the command version to a program.
+func AddTo(root *cobra.Command) {
+	root.Version = Get().Version
+	root.Flags().Bool("version", false, "Print the version") // cobra's own flag would take -v, which means verbosity
+	command := Command()
+	command.Example = "  " + root.CommandPath() + " version --short"
+	root.AddCommand(command)
+}
+
 // Command returns the version command that all programs have.
 func Command() *cobra.Command {
 	var short bool
 	command := &cobra.Command{
 		Use:   "version",
-		Short: "Print version, commit, date of the commit, and Go version",
-		Args:  cobra.NoArgs,
+		Short: "Print the version, the commit and its date, and the Go version",
+		Args:  help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			text := Get().String()
 			if short {
@@ -67,7 +78,7 @@ func Command() *cobra.Command {
 			return err
 		},
 	}
-	command.Flags().BoolVar(&short, "short", false, "print only the version, in one line")
+	command.Flags().BoolVar(&short, "short", false, "Print only the version number")
 	return command
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,7 +43,7 @@ func commands(t *testing.T, tree released.Tree) []string {
 // help lists what the help of a command and of its subcommands shows.
 func help(t *testing.T, tree released.Tree, program string, args ...string) []string {
 	name := strings.TrimSpace(filepath.Base(program) + " " + strings.Join(args, " "))
-	text := tree.Run(t, program, slices.Concat(args, []string{"--help"})...)
+	text := helpPage(t, tree, program, args...)
 	facts := slices.Concat([]string{name},
 		find(text, `(?m)^  (?:-\w,|   ) (--[\w-]+(?: \w+)?).*?( \(default [^ ]*\))?$`, name+" $1$2"),
 		find(text, `(?m)^  (-\w), (--[\w-]+)`, name+" $1 is $2"))
@@ -56,6 +57,22 @@ func help(t *testing.T, tree released.Tree, program string, args ...string) []st
 		facts = append(facts, help(t, tree, program, slices.Concat(args, []string{command})...)...)
 	}
 	return slices.DeleteFunc(facts, func(fact string) bool { return strings.HasSuffix(fact, "--help") })
+}
+
+// helpPage returns the help of a command with each flag on one line. If the page refers to the root
+// page for global flags, it adds the ones that the command accepts, according to its completion.
+func helpPage(t *testing.T, tree released.Tree, program string, args ...string) string {
+	text := tree.Run(t, program, slices.Concat(args, []string{"--help"})...)
+	text = regexp.MustCompile(`\n {10,}`).ReplaceAllString(text, " ")
+	if !strings.Contains(text, "for all global flags") {
+		return text
+	}
+	offered, _ := try(t, tree, "", program, slices.Concat([]string{"__complete"}, args, []string{"--"})...)
+	root, lines := helpPage(t, tree, program), []string{text}
+	for _, flag := range find(offered, `(?m)^--[\w-]+`, "$0") {
+		lines = append(lines, find(root, `(?m)^  (?:-\w,|   ) `+flag+` .*`, "$0")...)
+	}
+	return strings.Join(lines, "\n")
 }
 
 // variables lists those whose wrong value the controller reports. The ones of string flags are read

@@ -40,6 +40,8 @@ func TestSchema_HasFlagsOfController(t *testing.T) {
 	settable := schema.Properties.Flags.Properties
 	manager.Command().Flags().VisitAll(func(flag *pflag.Flag) {
 		switch flag.Name {
+		case "version": // not a setting
+			return
 		case "kubeconfig", "leader-elect", "leader-election-namespace", "health-address", "metrics-address": // set by the manifests
 			return
 		}

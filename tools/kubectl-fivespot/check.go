@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/internal/help"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
@@ -20,10 +21,14 @@ func (p *plugin) checkCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "check",
 		Short: "Check clusters and machines, before or after the installation",
-		Long: `Check the management cluster, and the child clusters and machines of the
-namespace. Each result is ok, warning or error, with the next step. Nothing is
-changed. The exit code is 1 if there is an error, and otherwise 0.`,
-		Args: cobra.NoArgs,
+		Long: `Check the management cluster, and the child clusters and machines in the
+namespace. Each result is ok, warning or error, and each problem comes with a
+next step. The command changes nothing.
+
+The exit code is 1 if any result is an error, and otherwise 0.`,
+		Example: `  kubectl fivespot check -n team-a
+  kubectl fivespot check -A --bundle report.tar.gz`,
+		Args: help.NoArgs,
 	}
 	bundle := command.Flags().String("bundle", "", "Write a .tar.gz for a bug report, without secrets")
 	probe := command.Flags().Bool("probe-hosts", true, "Connect to the SSH port of each host")

@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/internal/help"
 	"5spot.finos.org/node-reclaim/internal/version"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
@@ -45,14 +46,21 @@ type plugin struct {
 	config        clientcmd.ClientConfig
 	output        string
 	allNamespaces bool
+	verbosity     int
 }
 
-// command returns the root command. It has kubectl's own flags for cluster, user and namespace.
+// command returns the root command.
 func (p *plugin) command() *cobra.Command {
 	root := &cobra.Command{
-		Use:           "kubectl-fivespot",
-		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl fivespot"},
-		Short:         "Lend workstations, check and show them, and return reclaimed ones",
+		Use:         "kubectl-fivespot",
+		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl fivespot"},
+		Short:       "Lend workstations to child clusters, and inspect them",
+		Long: `Lend workstations to child clusters, inspect them, and return them to their
+schedules after a reclaim. The plugin connects to the management cluster with
+your kubeconfig and your permissions.`,
+		Example: `  kubectl fivespot check -n team-a
+  kubectl fivespot lend ws-1 --address ws-1.example.org --ssh-key key
+  kubectl fivespot status -A`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
@@ -62,18 +70,18 @@ func (p *plugin) command() *cobra.Command {
 			if p.output != "table" {
 				p.screen = 0
 			}
+			if err := enableLog(cmd.ErrOrStderr(), p.verbosity); err != nil {
+				return err
+			}
 			namespace := cmd.Flag("namespace").Value
 			return namespace.Set(strings.ToLower(inventory.Clean(namespace.String())))
 		},
 	}
 	root.SetOut(p.out)
-	files, overrides := clientcmd.NewDefaultClientConfigLoadingRules(), &clientcmd.ConfigOverrides{}
-	flags := root.PersistentFlags()
-	flags.StringVar(&files.ExplicitPath, clientcmd.RecommendedConfigPathFlag, "", "Path to the kubeconfig file of the management cluster")
-	clientcmd.BindOverrideFlags(overrides, flags, clientcmd.RecommendedConfigOverrideFlags(""))
-	flags.StringVarP(&p.output, "output", "o", "table", "Format of the output: table, wide, json or yaml")
-	p.config = clientcmd.NewNonInteractiveDeferredLoadingClientConfig(files, overrides)
-	root.AddCommand(p.checkCommand(), p.lendCommand(), p.statusCommand(), p.timelineCommand(), p.returnCommand(), p.previewCommand(), version.Command())
+	p.addGlobalFlags(root.PersistentFlags())
+	root.AddCommand(p.checkCommand(), p.lendCommand(), p.statusCommand(), p.timelineCommand(), p.returnCommand(), p.previewCommand())
+	version.AddTo(root)
+	help.Install(root, "namespace", "output")
 	p.completeFlags(root)
 	return root
 }

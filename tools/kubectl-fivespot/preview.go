@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/internal/help"
 )
 
 func (p *plugin) previewCommand() *cobra.Command {
@@ -18,9 +19,10 @@ func (p *plugin) previewCommand() *cobra.Command {
 		Short: "Show where a new entry of killIfCommands already matches",
 		Long: `Show the machines on which a newly added entry of spec.killIfCommands matches a
 program that is already running. Such a machine stays in its cluster until the
-program is started again.`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return p.preview(cmd.Context()) },
+program is started again, so you have time to correct the entry.`,
+		Example: `  kubectl fivespot preview -A`,
+		Args:    help.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return p.preview(cmd.Context()) },
 	})
 }
 

@@ -41,9 +41,11 @@ func (p *plugin) returnCommand() *cobra.Command {
 		Use:   "return (NAME... | -l SELECTOR | --program ENTRY | --all)",
 		Short: "Return machines to their schedules after a reclaim",
 		Long: `Return reclaimed machines to their schedules, regardless of spec.afterReclaim.
-A machine joins its cluster when its schedule is open and no program of its
-killIfCommands runs. For a machine that is given by name, also resume the
-waking that /etc/5spot/keep has ended.`,
+A returned machine joins its cluster when its schedule is open and none of the
+programs in spec.killIfCommands is running.
+
+If you select a machine by name, the command also re-enables Wake-on-LAN if
+/etc/5spot/keep suspended it.`,
 		Example: `  kubectl fivespot return ws-1
   kubectl fivespot return -A --program java   # "java" was in killIfCommands by mistake`,
 		ValidArgsFunction: completeWith(p.machineNames),
@@ -133,8 +135,9 @@ func (s selection) filter(ctx context.Context, m machines) ([]v1alpha1.Scheduled
 	if err != nil || s.program == "" {
 		return found, err
 	}
+	entries := append(reclaim.ConfigFor([]string{s.program}).Entries(), s.program) // a reason has no comm: and no quotes
 	found = slices.DeleteFunc(found, func(sm v1alpha1.ScheduledMachine) bool {
-		return !sm.Status.Reclaim.Holds() || reclaim.MatchedProgram(sm.Status.Reclaim.Reason) != s.program
+		return !sm.Status.Reclaim.Holds() || !slices.Contains(entries, reclaim.MatchedProgram(sm.Status.Reclaim.Reason))
 	})
 	if len(found) == 0 {
 		return nil, fmt.Errorf("no ScheduledMachine in %s is held out because of %q", m.place(), s.program)

@@ -55,6 +55,7 @@ func TestReturn_SelectsMachines(t *testing.T) {
 		"names":      {[]string{"ws-1", "ws-3"}, []string{"ws-1", "ws-3"}},
 		"selector":   {[]string{"-l=floor=2"}, []string{"ws-2"}},
 		"program":    {[]string{"--program=java"}, []string{"ws-1", "ws-2"}},
+		"comm":       {[]string{"--program=comm:java"}, []string{"ws-1", "ws-2"}},
 		"both":       {[]string{"--program=java", "-l=floor=1"}, []string{"ws-1"}},
 		"all":        {[]string{"--all"}, []string{"ws-1", "ws-2", "ws-3"}},
 		"everywhere": {[]string{"--all", "-A"}, []string{"ws-1", "ws-2", "ws-3"}},

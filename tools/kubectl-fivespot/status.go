@@ -18,6 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 	"5spot.finos.org/node-reclaim/controller/status"
+	"5spot.finos.org/node-reclaim/internal/help"
 )
 
 // statusResult is what `status` shows.
@@ -46,11 +47,14 @@ func (p *plugin) statusCommand() *cobra.Command {
 	return p.inAllNamespaces(&cobra.Command{
 		Use:   "status",
 		Short: "Show phases, errors, and the machines that left today",
-		Long: `Count the machines by phase. Then show those that were removed without drain
-today, or earlier and are still out: when each left, why, and when it returns.
-Then show those with an error, and those that /etc/5spot/keep keeps from being
-woken. -o wide also lists every machine.`,
-		Args: cobra.NoArgs,
+		Long: `Count the machines by phase, and list:
+  - machines that were removed without a drain today, or earlier if they are
+    still out, with the time, the reason and the time of their return
+  - machines that need attention
+  - machines whose Wake-on-LAN is suspended by /etc/5spot/keep`,
+		Example: `  kubectl fivespot status -n team-a
+  kubectl fivespot status -A -o wide   # also list every machine`,
+		Args: help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return p.status(cmd.Context()) },
 	})
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/internal/help"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/timeline"
 )
 
@@ -77,13 +77,12 @@ func (p *plugin) timelineCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "timeline NAME",
 		Short: "Show how long each step of a machine's last removal took",
-		Long: `Show the steps of a machine's last removal without drain, in milliseconds since
-its Node requested it, or since the controller observed spec.killSwitch.`,
+		Long: `Show the steps of a machine's last emergency removal. Times are in milliseconds
+since the Node's reclaim request, or since the controller saw spec.killSwitch.`,
+		Example:           `  kubectl fivespot timeline ws-1 -n team-a`,
+		Args:              help.OneArg("the name of one machine", "ws-1"),
 		ValidArgsFunction: completeWith(p.machineNames),
 		RunE: func(cmd *cobra.Command, names []string) error {
-			if len(names) != 1 {
-				return errors.New("give the name of one machine, for example: kubectl fivespot timeline ws-1")
-			}
 			return p.timeline(cmd.Context(), names[0])
 		},
 	}

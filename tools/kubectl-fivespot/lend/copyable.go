@@ -36,7 +36,9 @@ func (m Model) Warnings(hosts int) (warnings []string) {
 	}
 	entries, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("killIfCommands")...)
 	for _, entry := range entries {
-		if doubt := reclaim.Doubt(entry); doubt != "" {
+		if err := reclaim.CheckEntry(entry); err != nil {
+			warnings = append(warnings, "Warning: the program "+err.Error()+" (the controller skips this entry)")
+		} else if doubt := reclaim.Doubt(entry); doubt != "" {
 			warnings = append(warnings, "Warning: the program "+doubt)
 		}
 	}
