@@ -1,20 +1,25 @@
 package childcluster
 
 import (
-	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
-	goruntime "runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+	"unsafe"
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	apiwatch "k8s.io/apimachinery/pkg/watch"
+	toolscache "k8s.io/client-go/tools/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -29,96 +34,112 @@ func floodedNode(name string) *corev1.Node {
 	}}}
 }
 
-// flood streams 150 MB of Nodes, and then calls sent.
-func flood(w http.ResponseWriter, r *http.Request, sent func()) bool {
-	if !isWatch(r) || !strings.HasSuffix(r.URL.Path, "/nodes") {
-		return false
-	}
-	defer sent()
-	var frame bytes.Buffer
-	w.Header().Set("Content-Type", runtime.ContentTypeProtobuf+";stream=watch")
-	writeEvent(&recorder{&frame}, "ADDED", floodedNode("ws-00000000"))
-	name := bytes.Index(frame.Bytes(), []byte("ws-00000000"))
-	for i := range 600 {
-		copy(frame.Bytes()[name:], fmt.Sprintf("ws-%08d", i))
-		if _, err := w.Write(frame.Bytes()); err != nil {
-			return true
-		}
-	}
-	return true
+// withoutStreaming makes a server refuse to stream the first list, as before Kubernetes 1.34.
+func withoutStreaming(w http.ResponseWriter, r *http.Request) bool {
+	return r.URL.Query().Has("sendInitialEvents") && status(http.StatusBadRequest)(w, r)
 }
 
-// recorder is an http.ResponseWriter that keeps the body.
-type recorder struct{ *bytes.Buffer }
+// maxKept is the most that may stay in memory of a floodedNode, in bytes.
+const maxKept = 8 << 10
 
-func (*recorder) Header() http.Header { return http.Header{} }
-func (*recorder) WriteHeader(int)     {}
-func (*recorder) Flush()              {}
-
-// bigList responds to every request with a list of 64 MiB. It calls sent when the client has
-// refused the rest of one.
-func bigList(list []byte) func(http.ResponseWriter, *http.Request, func()) bool {
-	return func(w http.ResponseWriter, r *http.Request, sent func()) bool {
-		if isWatch(r) {
-			http.Error(w, "no watch", http.StatusBadRequest)
-			return true
-		}
-		if r.URL.Query().Get("limit") == "1" {
-			return false
-		}
-		w.Header().Set("Content-Type", runtime.ContentTypeProtobuf)
-		if _, err := w.Write(list); err != nil {
-			sent()
-		}
-		return true
-	}
-}
-
-// heapGrowth returns the maximum growth of the live heap while do runs.
-func heapGrowth(do func()) uint64 {
-	live := func() uint64 {
-		goruntime.GC()
-		var stats goruntime.MemStats
-		goruntime.ReadMemStats(&stats)
-		return stats.HeapAlloc
-	}
-	before, most := live(), uint64(0)
-	done := make(chan struct{})
-	go func() { defer close(done); do() }()
-	for {
-		select {
-		case <-done:
-			return most - min(before, most)
-		case <-time.After(50 * time.Millisecond):
-			most = max(most, live())
-		}
-	}
+func connectTo(t *testing.T, server *apiServer) *Connection {
+	t.Helper()
+	f := newFixture(t, scheduled("ws-1", "child"), secretFor("child", server.kubeconfig(t)))
+	f.reconcile(t, "child")
+	connection, err := f.Cache.Get(keyOf("child"))
+	require.NoError(t, err)
+	return connection
 }
 
 func TestHostileChild_DoesNotFillTheMemory(t *testing.T) {
-	page := &corev1.NodeList{}
-	for i := range 64 * 4 {
-		page.Items = append(page.Items, *floodedNode(fmt.Sprint(i)))
-	}
-	list := encode(page)
-	require.Greater(t, len(list), 60<<20)
-	for name, answer := range map[string]func(http.ResponseWriter, *http.Request, func()) bool{"stream": flood, "list": bigList(list)} {
+	for name, answer := range map[string]func(http.ResponseWriter, *http.Request) bool{"stream": nil, "list": withoutStreaming} {
 		t.Run(name, func(t *testing.T) {
-			server := newAPIServer(t)
-			f := newFixture(t, scheduled("ws-1", "child"), secretFor("child", server.kubeconfig(t)))
-			ctx, cancel := context.WithCancel(t.Context())
-			defer cancel()
-			server.answer(func(w http.ResponseWriter, r *http.Request) bool { return answer(w, r, cancel) })
-			grown := heapGrowth(func() {
-				_, err := f.Reconcile(ctx, ctrl.Request{NamespacedName: types.NamespacedName(keyOf("child"))})
-				require.NoError(t, err)
-			})
-			t.Logf("%d MiB", grown>>20)
-			require.Less(t, grown, uint64(60<<20))
-			_, err := f.Cache.Get(keyOf("child"))
-			require.Error(t, err)
+			server := newAPIServer(t, *floodedNode("ws-1"), *floodedNode("ws-2"))
+			server.answer(answer)
+			var kept corev1.NodeList
+			require.NoError(t, connectTo(t, server).reader.List(t.Context(), &kept))
+			require.Len(t, kept.Items, 2)
+			for _, node := range kept.Items {
+				require.Less(t, node.Size(), maxKept)
+			}
 		})
 	}
+}
+
+// A first list that never ends must not pile up whole Nodes.
+func TestHostileChild_NodesAreStrippedWhileTheyStream(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stream := apiwatch.NewFake()
+		source := &toolscache.ListWatch{WatchFuncWithContext: func(context.Context, metav1.ListOptions) (apiwatch.Interface, error) {
+			return stream, nil
+		}}
+		informer := newConnection(nil, nil).newInformer(source, &corev1.Node{}, 0, nil)
+		var stripped atomic.Int64
+		require.NoError(t, informer.SetTransform(transform(func(node *corev1.Node) *corev1.Node {
+			stripped.Add(1)
+			return strippedNode(node)
+		})))
+		go informer.RunWithContext(t.Context())
+		for i := range 3 {
+			stream.Add(floodedNode(fmt.Sprint("ws-", i)))
+			synctest.Wait()
+			require.EqualValues(t, i+1, stripped.Load())
+		}
+		require.False(t, informer.HasSynced())
+	})
+}
+
+func TestHostileChild_StrippedNodeSharesNoLongString(t *testing.T) {
+	node := floodedNode("ws-1")
+	kept := strippedNode(node).Annotations
+	require.NotEmpty(t, kept)
+	for key, value := range kept {
+		require.NotSame(t, unsafe.StringData(node.Annotations[key]), unsafe.StringData(value), key)
+	}
+}
+
+func TestHostileChild_EndlessAnswerIsCutOff(t *testing.T) {
+	server := newAPIServer(t)
+	server.answer(func(w http.ResponseWriter, _ *http.Request) bool {
+		w.Header().Set("Content-Type", runtime.ContentTypeProtobuf)
+		_, _ = io.CopyN(w, &endless{}, 4*maxAnswer)
+		return true
+	})
+	config, err := ParseKubeconfig(server.kubeconfig(t))
+	require.NoError(t, err)
+	httpClient, err := newHTTPClient(t.Context(), config)
+	require.NoError(t, err)
+	response, err := httpClient.Get(server.URL + "/api/v1/nodes")
+	require.NoError(t, err)
+	defer response.Body.Close()
+	accepted, err := io.Copy(io.Discard, response.Body)
+	require.ErrorIs(t, err, ErrTooLarge)
+	require.EqualValues(t, 16<<20, accepted)
+}
+
+// The informers have the same limits as the client.
+func TestHostileChild_OversizedEventEndsTheWatch(t *testing.T) {
+	server := newAPIServer(t)
+	var once sync.Once
+	ended := make(chan struct{})
+	server.answer(func(w http.ResponseWriter, r *http.Request) (handled bool) {
+		if isWatch(r) && strings.HasSuffix(r.URL.Path, "/nodes") {
+			once.Do(func() { server.watch(w, r, nil); close(ended); handled = true })
+		}
+		return handled
+	})
+	connection := connectTo(t, server)
+	oversized := node("ws-1")
+	oversized.Spec.ProviderID = strings.Repeat("x", maxEvent)
+	server.events <- oversized
+	select {
+	case <-ended:
+	case <-time.After(waitTimeout):
+		t.Fatal("the watch goes on")
+	}
+	var kept corev1.NodeList
+	require.NoError(t, connection.reader.List(t.Context(), &kept))
+	require.Empty(t, kept.Items)
 }
 
 // A child cluster that does not respond, or fails, must neither delay the calls to another one nor

@@ -207,6 +207,9 @@ func TestReconcile_NewKubeconfigReplacesTheConnectionAndItsCalls(t *testing.T) {
 
 	hanging := make(chan struct{})
 	old.answer(func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method != http.MethodDelete {
+			return false // an informer that starts late
+		}
 		close(hanging)
 		<-r.Context().Done()
 		return true
