@@ -20,6 +20,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/util/wait"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
@@ -81,6 +82,7 @@ func runInEnvironment(ctx context.Context, m *testing.M) (code int, err error) {
 	if account, err = deploy(ctx, shared); err != nil {
 		return 0, err
 	}
+	shared.Run(abortIfAServerExits)
 	code = m.Run()
 	if common.Process != nil {
 		common.End(syscall.SIGTERM)
@@ -89,6 +91,18 @@ func runInEnvironment(ctx context.Context, m *testing.M) (code int, err error) {
 		err = requireUsedPermissions(ctx, shared)
 	}
 	return code, err
+}
+
+// abortIfAServerExits ends the test run with the server's last lines. Otherwise each remaining test
+// would wait for its timeout.
+func abortIfAServerExits(ctx context.Context) error {
+	wait.UntilWithContext(ctx, func(context.Context) {
+		if err := shared.Exited(); err != nil {
+			fmt.Fprintln(os.Stderr, "FAIL:", err)
+			os.Exit(1)
+		}
+	}, poll)
+	return nil
 }
 
 // host returns a host with pods. Outside 127.1.0.0/16, a PodDisruptionBudget forbids evictions.

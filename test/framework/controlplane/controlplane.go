@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -66,6 +67,8 @@ type ControlPlane struct {
 	dir    *process.Dir
 	env    *envtest.Environment
 	users  sync.Mutex // envtest's certificate authority is not safe for concurrent use
+
+	etcd, apiServer *serverLog
 }
 
 // Start starts a control plane on free loopback ports and waits until it is ready.
@@ -79,6 +82,7 @@ func Start(o Options) (_ *ControlPlane, err error) {
 		return nil, err
 	}
 	c := &ControlPlane{assets: assets, dir: dir, AuditLog: dir.Join("audit.log")}
+	c.etcd, c.apiServer = &serverLog{name: EtcdBinary}, &serverLog{name: APIServerBinary}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.Stop())
@@ -93,12 +97,25 @@ func Start(o Options) (_ *ControlPlane, err error) {
 	}
 	c.env = c.environment(o, policy)
 	if c.Config, err = c.env.Start(); err != nil {
-		return nil, fmt.Errorf("starting a control plane: %w", err)
+		return nil, fmt.Errorf("starting a control plane: %w", c.explain(err))
 	}
 	c.Config.QPS = -1 // no throttling in the client
 	c.Kubeconfig = c.env.KubeConfig
 	return c, errors.Join(os.WriteFile(c.KubeconfigFile(), c.Kubeconfig, 0o600), os.WriteFile(c.File("ca.pem"), c.Config.CAData, 0o600))
 }
+
+// explain replaces the "timeout" that envtest reports for a server that has exited during its start.
+func (c *ControlPlane) explain(err error) error {
+	for _, server := range []*serverLog{c.etcd, c.apiServer} {
+		if strings.Contains(err.Error(), "process "+server.name+" to start successfully") {
+			return cmp.Or(server.exited(), err)
+		}
+	}
+	return err
+}
+
+// Exited returns an error with the last lines of etcd or the API server if one of them has exited.
+func (c *ControlPlane) Exited() error { return cmp.Or(c.etcd.exited(), c.apiServer.exited()) }
 
 func (c *ControlPlane) environment(o Options, policy string) *envtest.Environment {
 	crds := o.CRDs
@@ -122,7 +139,13 @@ func (c *ControlPlane) environment(o Options, policy string) *envtest.Environmen
 	env.ControlPlane.Etcd = &envtest.Etcd{DataDir: c.dir.Join("etcd"), URL: &url.URL{Scheme: "http", Host: process.FreeAddress()}}
 	env.ControlPlane.Etcd.Configure().Set("listen-peer-urls", "http://"+process.FreeAddress())
 	env.ControlPlane.GetAPIServer().ListenAddr = envtest.ListenAddr{Address: "127.0.0.1", Port: strconv.Itoa(process.FreePort())}
+	env.ControlPlane.Etcd.Out, env.ControlPlane.Etcd.Err = c.etcd, c.etcd
+	env.ControlPlane.GetAPIServer().Out, env.ControlPlane.GetAPIServer().Err = c.apiServer, c.apiServer
 	env.ControlPlane.GetAPIServer().Configure().
+		// By default, the API server advertises the address of the default route, and exits if there is
+		// none. It accepts a loopback address only if it does not publish it as an endpoint.
+		Set("advertise-address", "127.0.0.1").
+		Set("endpoint-reconciler-type", "none").
 		Set("authorization-mode", "Node", "RBAC").
 		Append("enable-admission-plugins", "NodeRestriction").
 		// Otherwise the API server would wait a minute for open watches.
@@ -178,10 +201,10 @@ func (c *ControlPlane) StopAPIServer() error { return c.env.ControlPlane.GetAPIS
 func (c *ControlPlane) StartAPIServer() (err error) {
 	for range 3 {
 		if err = c.env.ControlPlane.GetAPIServer().Start(); err == nil {
-			break
+			return nil
 		}
 	}
-	return err
+	return c.explain(err)
 }
 
 // Stop stops the servers and removes their files.
@@ -200,6 +223,11 @@ func ForTest(t testing.TB, o Options) *ControlPlane {
 	Require(t)
 	c, err := Start(o)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, c.Stop()) })
+	t.Cleanup(func() {
+		if err := c.Exited(); err != nil {
+			t.Log(err)
+		}
+		require.NoError(t, c.Stop())
+	})
 	return c
 }

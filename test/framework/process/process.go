@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -100,6 +101,21 @@ func (p *Process) End(s syscall.Signal) {
 
 // ExitError returns nil if the program has ended with exit code 0. Call it after End.
 func (p *Process) ExitError() error { return p.exit }
+
+// Exited returns nil while the program runs, and afterwards an error with its last lines.
+func (p *Process) Exited() error {
+	if p.Running() {
+		return nil
+	}
+	return ExitedError(p.name(), p.Log())
+}
+
+// ExitedError returns the error for a server that has exited unexpectedly, with the end of its log.
+func ExitedError(name, log string) error {
+	const shown = 15
+	lines := strings.Split(strings.TrimSpace(log), "\n")
+	return fmt.Errorf("%s has exited; its last lines:\n%s", name, strings.Join(lines[max(0, len(lines)-shown):], "\n"))
+}
 
 // Stop is End with SIGTERM for a Cleanup. It never returns an error.
 func (p *Process) Stop() error {

@@ -58,6 +58,7 @@ type Environment struct {
 	// K0smotron is the real program, or nil.
 	K0smotron *process.Process
 
+	capi *process.Process
 	process.Cleanup
 }
 
@@ -76,7 +77,7 @@ func Start(ctx context.Context, o Options) (_ *Environment, err error) {
 	}{
 		{"management control plane: etcd, kube-apiserver, CRDs of Cluster API, of the stand-in for k0smotron, and ours", func() error { return l.startManagement(o) }},
 		{"child control plane: etcd, kube-apiserver with Node authorizer and NodeRestriction", func() error { return l.startChild(o.Workloads) }},
-		{"Cluster API core manager", func() error { return l.Started(l.Management.StartCAPI()) }},
+		{"Cluster API core manager", l.startCAPI},
 		{"stand-in for k0smotron, and the child's kubeconfig Secret", func() error { return l.startHosts(ctx, o) }},
 	}
 	if o.Hosts == nil {
@@ -94,6 +95,20 @@ func Start(ctx context.Context, o Options) (_ *Environment, err error) {
 		}
 	}
 	return l, nil
+}
+
+// Exited returns an error with the last lines of each server that has exited.
+func (l *Environment) Exited() error {
+	err := errors.Join(l.Management.Exited(), l.Child.Exited())
+	if l.capi != nil {
+		err = errors.Join(err, l.capi.Exited())
+	}
+	return err
+}
+
+func (l *Environment) startCAPI() (err error) {
+	l.capi, err = l.Management.StartCAPI()
+	return l.Started(l.capi, err)
 }
 
 func (l *Environment) startManagement(o Options) (err error) {
