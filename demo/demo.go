@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,7 +70,7 @@ func (d *demo) play(ctx context.Context) error {
 		}
 		if err != nil {
 			d.showLog()
-			return err
+			return cmp.Or(d.exited(), err)
 		}
 	}
 	if d.settings.keep {

@@ -25,9 +25,9 @@ func (d *demo) remove(ctx context.Context) error {
 	}
 	if err := d.await(ctx, promise, "deletion of the Node", d.nodeGone); err != nil {
 		if d.settings.broken {
-			err = errors.Join(err, errors.New("no watcher was started (DEMO_BREAK=watcher)"))
+			return errors.Join(err, errors.New("no watcher was started (DEMO_BREAK=watcher)"))
 		}
-		return err
+		return errors.Join(err, watcher.Exited())
 	}
 	if err := d.await(ctx, leaveTimeout, "phase Disabled", d.isDisabled); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/timeline"
 )
@@ -36,15 +37,15 @@ func (d *demo) report(ctx context.Context, executed time.Time, w *watcher) error
 // observed.
 func (d *demo) timeline(executed time.Time, w *watcher) error {
 	r := d.sm.Status.Reclaim
-	steps := append(timeline.Steps(&r.Removal),
-		timeline.Step{Name: "seen by " + d.settings.watcher, At: w.timeOf(eventMatch)},
-		timeline.Step{Name: "annotated", At: w.timeOf(eventRequested)})
+	seen := timeline.Step{Name: "seen by " + d.settings.watcher, At: w.timeOf(eventMatch)}
+	steps := append([]timeline.Step{seen}, measuredSteps(r.Removal, w.timeOf(eventRequested))...)
 	fmt.Printf("\nSince exec of java, on Node %s (%s, %d pods); limit for \"Node gone\": %d ms\n",
 		nodeName, r.Reason, r.PodsDeleted, promise.Milliseconds())
 	if err := timeline.Write(os.Stdout, executed, steps); err != nil {
 		return err
 	}
 	fmt.Println(`"deleted": the API server has accepted the DELETE. "gone": the object no longer exists.`)
+	fmt.Println("The simulated host runs no pod processes. docs/benchmarks/node.md measures how soon real ones are killed.")
 	fmt.Println("\n" + d.sm.Status.Message)
 	if d.settings.svg == "" {
 		return nil
@@ -52,12 +53,26 @@ func (d *demo) timeline(executed time.Time, w *watcher) error {
 	return writePicture(d.settings.svg, executed, steps)
 }
 
+// measuredSteps returns the steps from the annotation on. answered is when the watcher received the
+// response to its PATCH, or zero.
+func measuredSteps(r v1alpha1.Removal, answered time.Time) []timeline.Step {
+	// These two would only show the fixed delays of the simulated host.
+	r.PodsGoneAt, r.MachineGoneAt = nil, nil
+	// The response to the watcher and the watch event for the controller both prove that the annotation
+	// is stored, and either can arrive first.
+	annotated := r.ObservedAt.Time
+	if !answered.IsZero() && answered.Before(annotated) {
+		annotated = answered
+	}
+	return append([]timeline.Step{{Name: "annotated", At: annotated}}, timeline.Steps(&r)...)
+}
+
 func writePicture(path string, executed time.Time, steps []timeline.Step) error {
 	file, err := os.Create(path)
 	if err != nil {
 		return err
 	}
-	title := fmt.Sprintf("Time from the start of java on a workstation with %d pods", pods)
+	title := fmt.Sprintf("Time from the start of java on a simulated workstation with %d pods", pods)
 	return errors.Join(timeline.SVG(file, title, "Node gone", executed, steps), file.Close())
 }
 

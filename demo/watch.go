@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -18,12 +19,29 @@ import (
 // poll is the polling interval, and so the precision of the times that the demo measures itself.
 const poll = 5 * time.Millisecond
 
-// await waits for a condition of the ScheduledMachine.
+// await waits for a condition of the ScheduledMachine. It ends early if a server exits.
 func (d *demo) await(ctx context.Context, timeout time.Duration, what string, condition wait.ConditionWithContextFunc) error {
-	if err := process.Await(ctx, timeout, poll, what, condition); err != nil {
+	err := process.Await(ctx, timeout, poll, what, func(ctx context.Context) (bool, error) {
+		if err := d.exited(); err != nil {
+			return false, err
+		}
+		return condition(ctx)
+	})
+	if err != nil {
 		return fmt.Errorf("%w; the ScheduledMachine's phase is %s", err, d.sm.Status.Phase)
 	}
 	return nil
+}
+
+// exited returns an error with the last lines of a server that has exited.
+func (d *demo) exited() error {
+	if d.controller == nil {
+		return nil // the errors of the start have these lines
+	}
+	if !d.controller.Running() {
+		return errors.Join(d.env.Exited(), process.ExitedError("5spot-controller", d.controller.Log()))
+	}
+	return d.env.Exited()
 }
 
 func (d *demo) refresh(ctx context.Context) error {
