@@ -17,7 +17,7 @@ help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
-build: build-agent build-controller build-plugin ## Build the agent, the controller and the plugin of kubectl, static, into bin/
+build: build-agent build-controller build-plugin ## Build the agent, the controller and the kubectl plugin, static, into bin/
 
 BIN ?= bin
 # -buildvcs also records tags, so the same commit would give other bytes once it is tagged.
@@ -82,7 +82,7 @@ demo: controlplane ## Lend a machine to a cluster, start `java` on it, and measu
 	@exec hack/quick.sh env -u GOGC bin/demo
 
 .PHONY: readme
-readme: ## Run the demo, and write its output, its timing and its picture into the README (an idle machine)
+readme: ## Run the demo, and write its output and its picture into the README (an idle machine)
 	@hack/readme.sh
 
 .PHONY: controlplane
@@ -112,6 +112,16 @@ test: controlplane ## Run the unit tests, scenarios, bats, and the main paths wi
 test-slow: controlplane$(node) ## Run the tests that `make test` leaves out: real nodes, upgrades, Helm; needs root
 	@hack/need.sh ip:iproute2 sysctl:procps || true
 	@hack/quick.sh hack/test.sh slow
+
+.PHONY: test-race
+test-race: controlplane ## Run the tests of the agent and the controller, and the scenarios, with the race detector; needs gcc
+	@hack/need.sh gcc
+	@hack/need.sh dbus-daemon python3 ip:iproute2 sysctl:procps || true
+	@hack/quick.sh hack/test.sh race
+
+.PHONY: test-demo
+test-demo: ## Run the demo with the agent and with the shell tool
+	@hack/test-demo.sh
 
 .PHONY: month
 month: ## Simulate four weeks of lent workstations, into docs/benchmarks/month.md; fails when an invariant is violated (14 CPU-minutes)

@@ -18,7 +18,7 @@ fuzz() {
   go test -run=NONE -fuzz="^$1\$" -fuzztime="${FUZZTIME:-60s}" "$2" 2>&1 | tee "$log" || ran_out_of_time
 }
 
-mapfile -t targets < <(git ls-files '*_test.go' | xargs grep -Ho '^func Fuzz[A-Za-z]*' | sed 's/func //')
+mapfile -t targets < <(grep -ro --include='*_test.go' '^func Fuzz[A-Za-z]*' -- * | sed 's/func //')
 [ "${#targets[@]}" -gt 0 ]
 for target in "${targets[@]}"; do
   fuzz "${target#*:}" "./$(dirname "${target%%:*}")"

@@ -4,6 +4,7 @@
 #
 #   quick   the Go tests that are not marked as slow; without packages, the bats tests too
 #   slow    the Go tests that call slow.Test (test/framework/slow)
+#   race    the quick Go tests under the race detector; by default of agent, controller and scenarios
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 
@@ -66,6 +67,14 @@ quick_with_bats() {
   await $!
 }
 
+# The tests of hostscripts are left out, because they spend their time in shell scripts.
+race() {
+  local packages=("$@")
+  (($#)) || mapfile -t packages < <(go list ./test/scenarios ./agent/... ./controller/... | grep -v '/hostscripts$')
+  echo "Compiling and running the tests with the race detector. Each package prints a line when it ends."
+  CGO_ENABLED=1 run pkgname -race "${packages[@]}"
+}
+
 # list_slow PACKAGE... prints the slow tests in the format of skipped. They identify themselves in a
 # short run of the packages that import the marker.
 list_slow() {
@@ -110,7 +119,8 @@ PATH=$PATH:$(hack/unpack.sh prometheus promtool || echo /usr/bin) # without it, 
 case ${1-} in
   quick) if (($# > 1)); then quick "${@:2}"; else quick_with_bats; fi ;;
   slow) slow "${@:2}" ;;
-  *) echo 'usage: test.sh quick|slow [PACKAGE...]' >&2 && exit 2 ;;
+  race) race "${@:2}" ;;
+  *) echo 'usage: test.sh quick|slow|race [PACKAGE...]' >&2 && exit 2 ;;
 esac
 grep -F "$slow_mark" "$work/skipped" | summarize "Left out; \`make test-slow\` runs these, as root:"
 grep -vF "$slow_mark" "$work/skipped" | summarize "Skipped:"
