@@ -11,7 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 const (
@@ -70,7 +70,7 @@ func Installing(ctx context.Context, connection *childcluster.Connection, now ti
 	}
 	starts := func(c corev1.ContainerStatus) bool {
 		pulls := c.State.Waiting != nil && c.State.Waiting.Reason == "ContainerCreating"
-		justStarted := c.State.Running != nil && c.RestartCount == 0 && now.Sub(c.State.Running.StartedAt.Time) < metrics.ArmingDelay
+		justStarted := c.State.Running != nil && c.RestartCount == 0 && now.Sub(c.State.Running.StartedAt.Time) < status.ArmingDelay
 		return pulls || justStarted
 	}
 	nodes := map[string]bool{}

@@ -4,7 +4,6 @@ package events
 
 import (
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -51,8 +50,8 @@ func Faults(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []met
 
 // Blocked records a new reason for which an Active machine needs an administrator. In other phases,
 // the cause has an event of its own, and so has an API error.
-func Blocked(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []metav1.Condition, now time.Time) {
-	is := status.Blocked(&sm.Status, now)
+func Blocked(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []metav1.Condition) {
+	is := status.ReadyFault(&sm.Status)
 	if is == nil || sm.Status.Phase != v1alpha1.PhaseActive || is.Reason == v1alpha1.ReasonAPIError {
 		return
 	}

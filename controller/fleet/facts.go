@@ -14,8 +14,8 @@ import (
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/repair"
+	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
 
@@ -83,7 +83,7 @@ func (o observed) facts(connected time.Time) repair.Machine {
 	}
 	if o.unarmed != nil && o.unarmed.Ready {
 		m.UnprotectedSince = agentconfig.UnarmedSince(o.sm, o.unarmed)
-		m.NotBefore = times.Later(m.NotBefore, o.backSince().Add(metrics.ArmingDelay))
+		m.NotBefore = times.Later(m.NotBefore, o.backSince().Add(status.ArmingDelay))
 	}
 	return m
 }

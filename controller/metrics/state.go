@@ -31,7 +31,7 @@ type Machine struct {
 	Scheduled bool
 	// NotClean is the reason of the condition HostNotClean, or "".
 	NotClean string
-	// Unarmed reports whether the Node has been without an armed agent for ArmingDelay.
+	// Unarmed reports whether the Node has been without an armed agent for status.ArmingDelay.
 	Unarmed bool
 	// Broken reports whether the Machine was replaced, and no later one works yet.
 	Broken bool
@@ -41,14 +41,11 @@ type Machine struct {
 	Unresolved bool
 	// WakeFailed reports whether the condition WakeFailed is True.
 	WakeFailed bool
-	// Blocked is the reason of the condition Ready if the machine needs an administrator, or "".
+	// Blocked is the reason for which the machine needs a person, or "".
 	Blocked string
 	// LentCores is the allocatable CPU of the Node while it takes pods.
 	LentCores float64
 }
-
-// ArmingDelay is the time that the installation of an agent may take without being reported.
-const ArmingDelay = 2 * time.Minute
 
 // MachineOf returns the labels of a ScheduledMachine.
 func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
@@ -58,13 +55,10 @@ func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
 	if unclean := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostNotClean); unclean != nil {
 		machine.NotClean = unclean.Reason
 	}
-	awaiting := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAwaitingNode)
-	machine.Unarmed = awaiting != nil && awaiting.Reason == v1alpha1.ReasonAgentNotArmed && time.Since(awaiting.LastTransitionTime.Time) >= ArmingDelay
-	if replacement := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReplacement); replacement != nil {
-		machine.Broken = replacement.Reason != v1alpha1.ReasonRetrying || awaiting != nil
-	}
-	if ready := smstatus.Blocked(status, time.Now()); ready != nil {
-		machine.Blocked = ready.Reason
+	now := time.Now()
+	machine.Unarmed, machine.Broken = smstatus.Unarmed(status, now), smstatus.Broken(status)
+	if problem := smstatus.NeedsPerson(status, now); problem != nil {
+		machine.Blocked = problem.Reason
 	}
 	return machine
 }
@@ -89,7 +83,7 @@ func RegisterState(registry prometheus.Registerer, sources Sources) error {
 		unresolved: gauge("unresolved_schedules", "ScheduledMachines whose schedule provider gives no answer."),
 		outage:     gauge("shared_outage_machines", "Machines that do not work for a cause that others share."),
 		wakeFailed: gauge("wake_failed_machines", "Machines whose host does not answer after Wake-on-LAN packets."),
-		blocked:    gauge("blocked_machines", "Machines that take no pods until an administrator acts, by the reason of their condition Ready.", "reason"),
+		blocked:    gauge("blocked_machines", "Machines that need a person, by reason.", "reason"),
 		children:   gauge("child_clusters", "Child clusters of ScheduledMachines by state: connected or lost.", "state"),
 		leader:     gauge("leader", "1 on the leader, 0 on a standby replica."),
 		suspended:  gauge("eject_suspended", "1 while --suspend-eject suspends the removals that Nodes request."),
@@ -160,11 +154,9 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 // series.
 func countBlocked(machines []Machine) map[string]int {
 	const other = "Other"
-	counts := map[string]int{
-		v1alpha1.ReasonAPIError: 0, v1alpha1.ReasonDiskPressure: 0, v1alpha1.ReasonMemoryPressure: 0, v1alpha1.ReasonPIDPressure: 0,
-		v1alpha1.ReasonNetworkUnavailable: 0, v1alpha1.ReasonWaitingForBootstrap: 0, v1alpha1.ReasonNodeIdentityMismatch: 0,
-		v1alpha1.ReasonInvalidSchedule: 0, v1alpha1.ReasonInvalidSpec: 0, v1alpha1.ReasonNameTaken: 0, v1alpha1.ReasonOtherName: 0,
-		v1alpha1.ReasonKindNotServed: 0, v1alpha1.ReasonRefused: 0, other: 0,
+	counts := map[string]int{other: 0}
+	for _, reason := range blockedReasons() {
+		counts[reason] = 0
 	}
 	for _, machine := range machines {
 		if _, known := counts[machine.Blocked]; known {
@@ -174,6 +166,25 @@ func countBlocked(machines []Machine) map[string]int {
 		}
 	}
 	return counts
+}
+
+func blockedReasons() []string {
+	return []string{
+		// Each of these has an alert of its own, so FiveSpotMachineBlocked leaves them out.
+		v1alpha1.ReasonAPIError, v1alpha1.ReasonReclaimWaiting, v1alpha1.ReasonNotConnected, v1alpha1.ReasonAgentNotArmed,
+		v1alpha1.ConditionSharedOutage, v1alpha1.ReasonMachineReplaced, v1alpha1.ReasonHostNotClean, smstatus.ScheduleUnresolved,
+		// The spec and the status.
+		v1alpha1.ReasonInvalidSchedule, v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNameTaken, v1alpha1.ReasonOtherName,
+		v1alpha1.ReasonKindNotServed, v1alpha1.ReasonRefused, v1alpha1.ReasonAddressInUse, smstatus.StatusOutdated,
+		// The join.
+		v1alpha1.ReasonHostUnfit, v1alpha1.ReasonWaitingForBootstrap, v1alpha1.ReasonWaitingForInfrastructure, v1alpha1.ReasonWaitingForNode,
+		// The Node and its agent.
+		v1alpha1.ReasonNodeNotReady, v1alpha1.ReasonNodeGone, v1alpha1.ReasonNodeIdentityMismatch, v1alpha1.ReasonDiskPressure,
+		v1alpha1.ReasonMemoryPressure, v1alpha1.ReasonPIDPressure, v1alpha1.ReasonNetworkUnavailable,
+		v1alpha1.ReasonInvalidEntry, v1alpha1.ReasonNotProjected, v1alpha1.ReasonNotOurs, v1alpha1.ReasonLabelRefused, v1alpha1.ReasonConfigPending,
+		// The removal.
+		v1alpha1.ReasonDraining, v1alpha1.ReasonMachineDeleting, v1alpha1.ReasonInfrastructureStuck, v1alpha1.ReasonDeletionHook, v1alpha1.ReasonClusterGone,
+	}
 }
 
 func number(is bool) int {

@@ -65,6 +65,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 		return wait{}, fmt.Errorf("listing ScheduledMachines: %w", err)
 	}
 	var users []string
+	handsOver := false
 	for i := range all.Items {
 		other := &all.Items[i]
 		if key(other) == key(s.sm) || addressOf(other) != address {
@@ -76,6 +77,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 			return wait{}, err
 		case uses && other.Namespace == s.sm.Namespace:
 			users = append(users, "ScheduledMachine "+other.Name)
+			handsOver = handsOver || other.Status.Reclaim.Holds() || other.Status.Phase == v1alpha1.PhaseShuttingDown
 		case uses:
 			users = append(users, "another ScheduledMachine") // its name is not this tenant's to know
 		}
@@ -89,7 +91,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 		return wait{}, err
 	}
 	s.confirm(v1alpha1.ConditionAddressInUse, v1alpha1.ReasonAddressInUse, message)
-	return wait{message: message, until: s.after(addressCheckInterval)}, nil
+	return wait{reason: v1alpha1.ReasonAddressInUse, message: message, explained: handsOver, until: s.after(addressCheckInterval)}, nil
 }
 
 // describeFormerUser returns the message about a Machine of the Cluster that has joined at the address

@@ -84,6 +84,7 @@ func (s *scope) setConditions(current row, message string) {
 	s.set(v1alpha1.ConditionMachineReady, s.machineReady())
 	s.setWhileTrue(v1alpha1.ConditionStalled, s.fault != nil, s.faultReason(), message)
 	s.set(v1alpha1.ConditionReady, s.unlessHostNotClean(s.ready(current, message)))
+	s.setAwaitingProgress()
 }
 
 func (s *scope) setReachable(err error) {

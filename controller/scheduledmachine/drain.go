@@ -64,12 +64,12 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 
 // drainPass cordons the Node and requests the outstanding evictions once. end is that of the drain.
 func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wait, error) {
-	draining := func(retry time.Duration, format string, args ...any) (wait, error) {
-		return wait{reason: v1alpha1.ReasonDraining, message: fmt.Sprintf(format, args...), until: s.next(end, s.after(retry))}, nil
+	draining := func(retry time.Duration, format string, args ...any) wait {
+		return wait{reason: v1alpha1.ReasonDraining, message: fmt.Sprintf(format, args...), until: s.next(end, s.after(retry))}
 	}
 	rules, err := r.drainRules(ctx, s)
 	if err != nil {
-		return draining(drainRetryInterval, "Node %s cannot be drained: %v", s.node.Name, err)
+		return draining(drainRetryInterval, "Node %s cannot be drained: %v", s.node.Name, err), nil
 	}
 	err = r.cordon(ctx, s)
 	var left drain.Left
@@ -82,9 +82,11 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wa
 	case apierrors.IsNotFound(err):
 		return wait{}, nil
 	case err != nil:
-		return draining(drainRetryInterval, "Node %s cannot be drained: %s", s.node.Name, reclaim.CleanReason(childcluster.Explain(err).Error()))
+		return draining(drainRetryInterval, "Node %s cannot be drained: %s", s.node.Name, reclaim.CleanReason(childcluster.Explain(err).Error())), nil
 	case len(left) > 0:
-		return draining(left.RequeueAfter(), "Draining Node %s, pods left: %d. %s", s.node.Name, len(left), left)
+		result := draining(left.RequeueAfter(), "Draining Node %s, pods left: %d. %s", s.node.Name, len(left), left)
+		result.explained = true // by nodeDrainTimeout
+		return result, nil
 	}
 	return wait{}, nil
 }

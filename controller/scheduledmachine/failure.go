@@ -3,6 +3,7 @@ package scheduledmachine
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -94,6 +95,7 @@ func (r *Reconciler) conclude(ctx context.Context, s *scope, current row) error 
 	if err != nil {
 		s.showAPIError(known.with(err, s.now))
 	}
+	s.showWaitingOwner()
 	err = errors.Join(err, r.save(ctx, s))
 	switch {
 	case err != nil:
@@ -113,7 +115,15 @@ func (r *Reconciler) awaitsNextAttempt(s *scope, known failure) bool {
 		return false
 	}
 	queued, _ := r.Joins.state(key(s.sm))
-	return queued
+	return queued && s.showsAttempt()
+}
+
+// showsAttempt reports whether the stored status shows the join queue or a failed creation. It does
+// not if the request that has failed was the update of the status.
+func (s *scope) showsAttempt() bool {
+	ready := s.condition(v1alpha1.ConditionReady)
+	return ready.reason == v1alpha1.ReasonAPIError || ready.reason == v1alpha1.ReasonRefused ||
+		ready.message == queuedMessage || strings.HasPrefix(ready.message, retryingPrefix)
 }
 
 // keepRejection keeps the stored text of a rejection of the same spec.

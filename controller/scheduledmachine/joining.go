@@ -49,22 +49,9 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope) (wait, erro
 		return result, nil // the host was switched off before it joined
 	}
 	if reason, refused := k0smotron.JoinRefusal(s.joinFailure()); refused {
-		result.reason, result.message = v1alpha1.ReasonHostRefuses, refusalMessage(reason)
+		result.reason, result.message, result.explained = v1alpha1.ReasonHostRefuses, reason.Message(), !reason.NeedsPerson()
 	}
 	return result, r.retryJoin(ctx, s, s.infrastructure)
-}
-
-func refusalMessage(reason k0smotron.JoinRefusalReason) string {
-	switch reason {
-	case k0smotron.ProgramRuns:
-		return "A program of spec.killIfCommands runs on the host. The machine joins when it is closed"
-	case k0smotron.KeptByOwner:
-		return "The owner has created /etc/5spot/keep on the host. The machine joins when that file is deleted"
-	case k0smotron.HostNotWritable:
-		return "The host cannot be checked: the SSH user may not write to it, or its file system is read-only. " +
-			"A user other than root needs useSudo in spec.infrastructureSpec.spec, and sudo without a password. Try: ssh USER@ADDRESS sudo -n true"
-	}
-	return "The host cannot be checked before it joins, runs on battery, has a full disk, or is not suitable. On the host, the cause is in: journalctl -t 5spot-join"
 }
 
 // retryJoin changes an annotation of the infrastructure object, so that k0smotron reconciles it and

@@ -43,7 +43,11 @@ func (s *scope) joinBan() ban {
 
 // awaitPermission delays the creation of a Machine during a ban.
 func awaitPermission(_ context.Context, s *scope) (wait, error) {
-	return wait{message: s.joinBan().message}, nil
+	result := wait{message: s.joinBan().message}
+	if s.cluster == nil {
+		result.reason = v1alpha1.ReasonClusterGone
+	}
+	return result, nil
 }
 
 // joinWithdrawn reports whether a ban removes the Machine. Waiting would stop nothing, because k0smotron

@@ -68,7 +68,7 @@ func (r *Reconciler) awaitGrace(ctx context.Context, s *scope) (wait, error) {
 	if !joined || s.clusterDeleted() || s.reached(s.expeditedFrom()) || s.reached(end) {
 		return wait{}, nil
 	}
-	grace := wait{reason: v1alpha1.ReasonGracePeriod, until: end,
+	grace := wait{reason: v1alpha1.ReasonGracePeriod, explained: true, until: end,
 		message: fmt.Sprintf("The drain of Node %s begins at %s, after spec.gracefulShutdownTimeout", node, clock(end))}
 	if r.LateCordon || s.node == nil {
 		return grace, nil

@@ -75,8 +75,12 @@ type step func(context.Context, *scope) (wait, error)
 type wait struct {
 	// message becomes status.message, and the later steps do not run. Without one, they do.
 	message string
-	// reason is that of the condition ShuttingDown, or of MachineReady for a host that refuses.
+	// reason is that of the conditions ShuttingDown and AwaitingProgress, or of MachineReady for a host
+	// that refuses.
 	reason string
+	// explained is true if the owner or an operator's setting causes the wait. Any other wait has a
+	// deadline, after which the machine needs a person.
+	explained bool
 	// until is when the step has to run again; zero if a watch event reports the change.
 	until time.Time
 	// inJoinQueue keeps the machine's place in the join queue. A reconcile without it frees the place.

@@ -10,7 +10,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
-	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // ready returns the condition Ready. Whatever the state is, a machine that is due is only Ready if
@@ -65,13 +65,16 @@ func (s *scope) agentOverdueAt() time.Time {
 	if tainted := s.node != nil && s.node.NotArmed; !tainted && !agentconfig.Unarmed(s.sm, s.node) {
 		return time.Time{}
 	}
-	return agentconfig.UnarmedSince(s.sm, s.node).Add(metrics.ArmingDelay)
+	return agentconfig.UnarmedSince(s.sm, s.node).Add(status.ArmingDelay)
 }
 
 // watchAgent requeues the machine for the time at which its agent is overdue.
 func watchAgent(_ context.Context, s *scope) (wait, error) {
 	return wait{until: s.agentOverdueAt()}, nil
 }
+
+// retryingPrefix begins the message about an API error that has not persisted yet.
+const retryingPrefix = "Retrying: "
 
 // withdrawReady follows an API error, after which the conditions are kept. That must not leave a
 // machine Ready that was out of its cluster and has become due.
@@ -85,7 +88,7 @@ func (s *scope) withdrawReady() {
 	if outdated := wasOut || isNew; !outdated || !s.facts().due() {
 		return
 	}
-	s.sm.Status.Phase, s.sm.Status.Message = v1alpha1.PhasePending, short("Retrying: "+describeError(s.fault))
+	s.sm.Status.Phase, s.sm.Status.Message = v1alpha1.PhasePending, short(retryingPrefix+describeError(s.fault))
 	s.set(v1alpha1.ConditionScheduled, s.scheduled())
 	s.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonPending, s.sm.Status.Message))
 }

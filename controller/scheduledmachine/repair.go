@@ -13,8 +13,8 @@ import (
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
-	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/repair"
+	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // The steps that report and apply the decision of package repair, except for a replacement.
@@ -106,7 +106,7 @@ func awaitAgent(_ context.Context, s *scope) (wait, error) {
 	if s.lacks != v1alpha1.ReasonAgentNotArmed {
 		return wait{}, nil
 	}
-	if overdue := s.since(v1alpha1.ConditionAwaitingNode).Add(metrics.ArmingDelay); !s.reached(overdue) {
+	if overdue := s.since(v1alpha1.ConditionAwaitingNode).Add(status.ArmingDelay); !s.reached(overdue) {
 		return wait{until: overdue}, nil
 	}
 	return wait{message: awaitingMessage(s) + ". " + s.condition(v1alpha1.ConditionAgentReady).message}, nil

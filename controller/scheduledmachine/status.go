@@ -37,7 +37,7 @@ func (r *Reconciler) save(ctx context.Context, s *scope) error {
 		events.Phase(r.Events, s.sm, s.before.Status.Phase)
 	}
 	events.Faults(r.Events, s.sm, s.before.Status.Conditions)
-	events.Blocked(r.Events, s.sm, s.before.Status.Conditions, s.now)
+	events.Blocked(r.Events, s.sm, s.before.Status.Conditions)
 	events.Hold(r.Events, s.sm, s.before.Status.Reclaim)
 	r.Metrics.Return(s.before.Status.Reclaim, s.sm.Status.Reclaim)
 	return nil

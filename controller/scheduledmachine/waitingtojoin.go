@@ -15,6 +15,9 @@ import (
 // creatingMessage is the message while nothing delays the Machine.
 const creatingMessage = "Creating the Machine"
 
+// queuedMessage is the message of a machine in the join queue.
+const queuedMessage = "Waiting for other hosts to join first (--max-joins)"
+
 // awaitTurn keeps a machine waiting that is in the join queue already. It needs no request and no
 // probe, because hundreds may wait.
 func (r *Reconciler) awaitTurn(_ context.Context, s *scope) (wait, error) {
@@ -29,7 +32,7 @@ func (r *Reconciler) takeTurn(s *scope) wait {
 	if r.Joins.begin(key(s.sm), queueing.PriorityOf(s.sm), s.now) {
 		return wait{}
 	}
-	return wait{message: "Waiting for other hosts to join first (--max-joins)", until: s.after(joinTurnInterval), inJoinQueue: true}
+	return wait{message: queuedMessage, explained: true, until: s.after(joinTurnInterval), inJoinQueue: true}
 }
 
 // leaveJoinQueue frees the place of a machine unless a step has kept it. After an API error, a Machine
@@ -52,7 +55,8 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 	}
 	if address := addressOf(s.sm); address != "" {
 		if _, busy := r.creating.LoadOrStore(address, true); busy {
-			return wait{message: cmp.Or(s.keep(v1alpha1.ConditionAddressInUse).message, creatingMessage), until: s.after(time.Second)}, nil
+			inUse := s.keep(v1alpha1.ConditionAddressInUse)
+			return wait{reason: inUse.reason, message: cmp.Or(inUse.message, creatingMessage), until: s.after(time.Second)}, nil
 		}
 		defer r.creating.Delete(address)
 		if inUse, err := r.awaitAddress(ctx, s, address); err != nil || inUse.message != "" {

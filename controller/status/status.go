@@ -1,5 +1,6 @@
-// Package status writes the status of ScheduledMachines. It patches, because an update would drop
-// the fields of a newer CustomResourceDefinition, which this program does not know.
+// Package status writes the status of ScheduledMachines, and decides from a status whether its machine
+// needs a person. It writes with patches, because an update would drop the fields of a newer
+// CustomResourceDefinition, which this program does not know.
 package status
 
 import (

@@ -50,7 +50,7 @@ spec:
             runbook_url: docs/on-call.md#fivespotagentnotarmed
         - alert: FiveSpotMachineReplaced
           expr: max by (cluster, namespace) (fivespot_broken_machines) > 0
-          for: 15m
+          for: 10m
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} machines were replaced and do not work yet"
@@ -65,12 +65,15 @@ spec:
             description: "They do not follow their schedules. Their condition Ready or the event APIError has the API server's answer; check the admission webhooks first."
             runbook_url: docs/on-call.md#fivespotapierror
         - alert: FiveSpotMachineBlocked
-          expr: max by (cluster, namespace, reason) (fivespot_blocked_machines{reason!="APIError"}) > 0
+          # The reasons that are left out have alerts of their own.
+          expr: >-
+            max by (cluster, namespace, reason)
+            (fivespot_blocked_machines{reason!~"APIError|ReclaimWaiting|NotConnected|AgentNotArmed|SharedOutage|MachineReplaced|HostNotClean|ScheduleUnresolved"}) > 0
           for: 15m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $value }} machines take no pods: {{ $labels.reason }}"
-            description: "Condition Ready of their ScheduledMachines has the cause and the next step."
+            summary: "{{ $value }} machines need a person: {{ $labels.reason }}"
+            description: "kubectl fivespot status -A lists the machines, each with its cause and the next step."
             runbook_url: docs/on-call.md#fivespotmachineblocked
         - alert: FiveSpotScheduleUnresolved
           expr: max by (cluster, namespace) (fivespot_unresolved_schedules) > 0

@@ -31,6 +31,7 @@ const (
 	NoNetwork      Defect = "the network is down"
 	NoAPI          Defect = "the host reaches no API server, and answers over SSH"
 	NoLogin        Defect = "the SSH port answers, but the login fails"
+	NoSudo         Defect = "the SSH user may not write to the host"
 	NoAgentImage   Defect = "the agent's image cannot be pulled"
 	AgentDead      Defect = "the agent does not run"
 	TokenExpired   Defect = "a join comes with a token that has expired"
@@ -59,6 +60,8 @@ type Host struct {
 	SuspendAfter time.Duration
 	// Battery makes it a laptop, on which the agent takes no inhibitor lock.
 	Battery bool
+	// Refusal is the exit status of the check before a join, unless the owner is in the way; 0 joins.
+	Refusal int
 
 	w       *World
 	address string

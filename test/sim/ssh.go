@@ -81,6 +81,8 @@ func (k *k0smotron) join(h *Host, machine *unstructured.Unstructured) {
 		switch status := h.refusal(config); {
 		case config == nil:
 			failed("no bootstrap data")
+		case h.has(NoSudo):
+			failed("failed to upload file: permission denied")
 		case status != 0:
 			failed(fmt.Sprintf("Process exited with status %d", status))
 		case h.k0s == nil:
@@ -111,7 +113,7 @@ func (h *Host) refusal(config *unstructured.Unstructured) int {
 	case h.k0s != nil && h.k0s.machine != config.GetName():
 		return hostscripts.StatusUnchecked
 	}
-	return 0
+	return h.Refusal
 }
 
 // asksHost reports whether the product's check is the first command of a join: it refuses while the

@@ -117,7 +117,8 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 		`-n lab patch sm ws-2 --type=merge -p {"spec":{"kubeconfigSecretRef":{"name":"tenant"},"infrastructureSpec":{"spec":{"address":"127.0.0.1",`+
 			`"sshKeyRef":{"name":"missing"}}},"bootstrapSpec":{"kind":"Typo","spec":{"args":["--token=\"hunter2hunter2\""]}}}}`,
 		`-n lab patch sm ws-2 --type=merge --subresource=status -p {"status":{"message":"failed:hunter2hunter2","nodeRef":{"name":"ws-2"},"conditions":`+
-			`[{"type":"AgentReady","status":"False","reason":"Installing","message":"","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}`)
+			`[{"type":"AwaitingNode","status":"True","reason":"AgentNotArmed","message":"","lastTransitionTime":"2020-01-01T00:00:00Z"},`+
+			`{"type":"AgentReady","status":"False","reason":"Installing","message":"","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}`)
 	require.NoError(t, host.Close())
 	finds(check.Error, "policies warning.*reclaim-record", "rights error.*list secrets", "children error.*user.exec", "templates error Typo.*ws-2",
 		"ssh-keys error.*ws-2", "addresses warning.*ws-1 = ws-2", "hosts warning", "agents error not armed: Installing")

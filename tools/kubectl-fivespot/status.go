@@ -25,7 +25,7 @@ import (
 type statusResult struct {
 	Phases map[v1alpha1.Phase]int `json:"phases"`
 	Left   []removedMachine       `json:"left"`
-	// Errors are the machines in the phase Error, and others that need an administrator.
+	// Errors are the machines that need a person.
 	Errors []note `json:"errors"`
 	// NotWoken are the machines with the condition WakeSuspended.
 	NotWoken []note `json:"notWoken,omitempty"`
@@ -94,8 +94,8 @@ func newStatusResult(machines []v1alpha1.ScheduledMachine, now time.Time) status
 	for i := range machines {
 		sm := &machines[i]
 		found.Phases[cmp.Or(sm.Status.Phase, v1alpha1.PhasePending)]++
-		if sm.Status.Phase == v1alpha1.PhaseError || status.Blocked(&sm.Status, now) != nil {
-			found.Errors = append(found.Errors, errorOf(sm))
+		if problem := status.NeedsPerson(&sm.Status, now); problem != nil {
+			found.Errors = append(found.Errors, note{sm.Namespace, sm.Name, problem.Message, problem.Reason})
 		}
 		if c := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionWakeSuspended); c != nil {
 			found.NotWoken = append(found.NotWoken, note{sm.Namespace, sm.Name, c.Message, "refused because of " + reclaim.KeepPath})
@@ -109,14 +109,6 @@ func newStatusResult(machines []v1alpha1.ScheduledMachine, now time.Time) status
 		found.Left = append(found.Left, left)
 	}
 	slices.SortStableFunc(found.Left, func(a, b removedMachine) int { return a.LeftAt.Compare(b.LeftAt) })
-	return found
-}
-
-func errorOf(sm *v1alpha1.ScheduledMachine) note {
-	found := note{Namespace: sm.Namespace, Name: sm.Name, Message: sm.Status.Message}
-	if ready := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		found.group = ready.Reason
-	}
 	return found
 }
 

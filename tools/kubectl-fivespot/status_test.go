@@ -42,6 +42,24 @@ team-a      ws-2   2026-12-17 10:00   process-match: java   2026-12-17 22:00
 	require.Nil(t, found.Left[1].ReturnsAt)
 }
 
+func TestStatus_ListsMachinesThatNeedAPerson(t *testing.T) {
+	has := func(kind, reason, message string) func(*v1alpha1.ScheduledMachine) {
+		return func(sm *v1alpha1.ScheduledMachine) {
+			sm.Status.Conditions = []metav1.Condition{{
+				Type: kind, Status: metav1.ConditionTrue, Reason: reason, Message: message, LastTransitionTime: metav1.NewTime(hours(-1)),
+			}}
+		}
+	}
+	api := newAPI(
+		machine("ws-1", has(v1alpha1.ConditionReclaimWaiting, v1alpha1.ReasonReclaimWaiting, "its owner still waits")),
+		machine("ws-2", has(v1alpha1.ConditionShuttingDown, v1alpha1.ReasonInfrastructureStuck, "a finalizer stays")),
+		machine("ws-3", has(v1alpha1.ConditionShuttingDown, v1alpha1.ReasonHostAway, "the host is off")),
+	)
+	require.Equal(t, []note{
+		{Namespace: "team-a", Name: "ws-1", Message: "its owner still waits"}, {Namespace: "team-a", Name: "ws-2", Message: "a finalizer stays"},
+	}, decode[statusResult](t, api, "status").Errors)
+}
+
 func TestStatus_CoversAllNamespaces(t *testing.T) {
 	elsewhere := machine("ws-1")
 	elsewhere.Namespace = "team-b"

@@ -35,6 +35,8 @@ type options struct {
 	// Administrator is how often every schedule is enabled again, from Monday at nine on. 0 is
 	// never.
 	Administrator time.Duration
+	// inspect, if set, is called before each change of a host, its Node or its ScheduledMachine.
+	inspect func(*sim.Host)
 }
 
 // month is one run.

@@ -63,6 +63,9 @@ func (m *month) Changing(h *sim.Host) {
 	if o == nil {
 		return
 	}
+	if m.inspect != nil {
+		m.inspect(h)
+	}
 	if hold := h.SM().Status.Reclaim; hold.Holds() && hold.ReturnsAt != nil && !hold.ReturnsAt.Time.Equal(o.returns) {
 		o.returns = hold.ReturnsAt.Time
 		m.w.At(o.returns.Add(-attentive), h.Resume)

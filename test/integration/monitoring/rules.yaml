@@ -82,6 +82,34 @@ tests:
           - {labels: '{alertname="FiveSpotAPIError",namespace="a"}', value: 1}
           - {labels: '{alertname="FiveSpotMachineBlocked",namespace="a",reason="DiskPressure"}', value: 1}
 
+  - name: an unfit host, a stuck deletion and a replacement that does not help alert within 30 minutes
+    interval: 1m
+    input_series:
+      # A wait is counted after 10 minutes, and a Machine is replaced after 15.
+      - {series: 'fivespot_blocked_machines{namespace="a",reason="HostUnfit"}', values: 0x10 2x20}
+      - {series: 'fivespot_blocked_machines{namespace="a",reason="InfrastructureStuck"}', values: 0x10 20x20}
+      - {series: 'fivespot_broken_machines{namespace="a"}', values: 0x16 1x14}
+    promql_expr_test:
+      - expr: count by (alertname, reason) (ALERTS{alertstate="firing",alertname!="FiveSpotNoLeader"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="FiveSpotMachineBlocked",reason="HostUnfit"}', value: 1}
+          - {labels: '{alertname="FiveSpotMachineBlocked",reason="InfrastructureStuck"}', value: 1}
+          - {labels: '{alertname="FiveSpotMachineReplaced"}', value: 1}
+
+  - name: FiveSpotMachineBlocked does not repeat another alert
+    interval: 1m
+    input_series:
+      - {series: 'fivespot_blocked_machines{reason="ReclaimWaiting"}', values: 1x20}
+      - {series: 'fivespot_blocked_machines{reason="NotConnected"}', values: 1x20}
+      - {series: 'fivespot_blocked_machines{reason="AgentNotArmed"}', values: 1x20}
+      - {series: 'fivespot_blocked_machines{reason="SharedOutage"}', values: 1x20}
+      - {series: 'fivespot_blocked_machines{reason="MachineReplaced"}', values: 1x20}
+      - {series: 'fivespot_blocked_machines{reason="HostNotClean"}', values: 1x20}
+      - {series: 'fivespot_blocked_machines{reason="ScheduleUnresolved"}', values: 1x20}
+    alert_rule_test:
+      - {alertname: FiveSpotMachineBlocked, eval_time: 20m, exp_alerts: []}
+
   - name: each other alert fires
     interval: 15s
     input_series:

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
-	"unicode"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -21,15 +19,8 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
-	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
-
-// agentDelay is how long an agent may take to report before that is an error.
-const agentDelay = 2 * time.Minute
-
-// statusDelay is how long the controller may take to notice that a schedule has opened.
-const statusDelay = 6 * time.Minute
 
 type machine = v1alpha1.ScheduledMachine
 
@@ -159,82 +150,6 @@ func waking(sm *machine) []Finding {
 	}
 	return warning("spec.wakeOnLAN.address is no broadcast address, so packets get lost once the host has slept for some minutes",
 		"set that of the host's subnet, for example 192.0.2.255")
-}
-
-// progress reports a machine that needs an administrator, and otherwise its state.
-func (c *Checker) progress(sm *machine) []Finding {
-	switch ready := status.Blocked(&sm.Status, c.Now); {
-	case ready != nil && ready.Reason == v1alpha1.ReasonAPIError:
-		return failure(printable(ready.Message), explained(ready.Reason))
-	case ready != nil && sm.Status.Phase != v1alpha1.PhaseError:
-		return failure("takes no pods: "+ready.Reason, explained(ready.Reason))
-	case missedOpening(sm, c.Now):
-		return failure("its schedule has opened, and the controller has not updated its status", "read the controller's log")
-	}
-	return state(sm)
-}
-
-// missedOpening reports whether a machine is only Ready because its status is outdated. The times of a
-// shared schedule are those of its provider, and may be overdue.
-func missedOpening(sm *machine, now time.Time) bool {
-	opens := sm.Status.NextActivation
-	waits := sm.Status.Phase == v1alpha1.PhaseInactive && !sm.Spec.Schedule.IsReference()
-	return waits && opens != nil && now.Sub(opens.Time) > statusDelay
-}
-
-// printable returns the text of a webhook or an API server on one line, without control characters.
-func printable(text string) string {
-	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
-}
-
-func state(sm *machine) []Finding {
-	ready := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReady)
-	switch {
-	case ready == nil || sm.Status.ObservedGeneration < sm.Generation:
-		return warning("the controller has not handled the spec yet", "check again; if this remains, read the controller's log")
-	case sm.Status.Phase == v1alpha1.PhaseError:
-		return failure("phase Error: "+ready.Reason, explained(ready.Reason))
-	case meta.IsStatusConditionFalse(sm.Status.Conditions, v1alpha1.ConditionChildClusterReachable):
-		return failure("the controller does not reach the child cluster", explained(v1alpha1.ReasonNotConnected))
-	case meta.IsStatusConditionTrue(sm.Status.Conditions, v1alpha1.ConditionAddressInUse):
-		return failure("another machine uses the host", explained(v1alpha1.ConditionAddressInUse))
-	case meta.IsStatusConditionFalse(sm.Status.Conditions, v1alpha1.ConditionSpotScheduleResolved):
-		return warning("the shared schedule gives no answer", explained(v1alpha1.ConditionSpotScheduleResolved))
-	case ready.Status != metav1.ConditionTrue:
-		return warning("not ready: "+ready.Reason, explained(ready.Reason))
-	}
-	return ok("ready")
-}
-
-func (c *Checker) agent(sm *machine) []Finding {
-	agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
-	required, _ := sm.AgentCheck()
-	switch {
-	case len(sm.Spec.KillIfCommands) == 0:
-		return warning("no program reclaims the machine", "set spec.killIfCommands, unless it has no owner")
-	case replacedForAgent(sm):
-		return failure("being replaced, because it had no armed agent", explained(v1alpha1.ConditionReplacement))
-	case sm.Status.NodeRef == nil:
-		return ok("none needed without a Node")
-	case required == v1alpha1.AgentCheckOff:
-		return ok("exempt by the annotation agent-check")
-	case agent == nil:
-		return warning("no report yet", explained(v1alpha1.ConditionAgentReady))
-	case agent.Status == metav1.ConditionTrue:
-		return ok("armed")
-	case agent.Reason == v1alpha1.ReasonNoInstaller:
-		return warning("pods run without an agent, because the child cluster has no installer", explained(agent.Reason))
-	case c.Now.Sub(agent.LastTransitionTime.Time) < agentDelay,
-		sm.Status.LastScheduledTime != nil && c.Now.Sub(sm.Status.LastScheduledTime.Time) < agentDelay:
-		return warning("not armed yet: "+agent.Reason, "check again in two minutes")
-	}
-	return failure("not armed: "+agent.Reason, explained(agent.Reason))
-}
-
-// replacedForAgent reports whether a Machine without an agent is being removed, or the next one waits.
-func replacedForAgent(sm *machine) bool {
-	c, last := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReplacement), sm.Status.Replacement
-	return c != nil && c.Reason != v1alpha1.ReasonRetrying && last != nil && last.Reason == v1alpha1.ReasonAgentNotArmed
 }
 
 func explained(reason string) string {

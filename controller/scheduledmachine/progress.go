@@ -1,0 +1,87 @@
+package scheduledmachine
+
+import (
+	"cmp"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/status"
+)
+
+// setAwaitingProgress records a wait that nothing explains, for the deadline of status.NeedsPerson. The
+// condition keeps its time when one such wait follows another, so changing causes cannot hide a
+// machine.
+func (s *scope) setAwaitingProgress() {
+	found := cmp.Or(s.agentFault(), s.unexplainedWait())
+	s.setWhileTrue(v1alpha1.ConditionAwaitingProgress, found != verdict{}, found.reason, found.message)
+}
+
+// unexplainedWait returns the condition Ready with the most specific reason, or the zero verdict.
+func (s *scope) unexplainedWait() verdict {
+	ready := s.condition(v1alpha1.ConditionReady)
+	if ready.status != metav1.ConditionFalse || status.ReadyFault(&s.sm.Status) != nil || s.isExplained(ready.reason) {
+		return verdict{}
+	}
+	if s.waiting.reason == v1alpha1.ReasonHostRefuses {
+		return no(v1alpha1.ReasonHostUnfit, ready.message)
+	}
+	return no(cmp.Or(s.waiting.reason, ready.reason), ready.message)
+}
+
+// isExplained reports whether an owner, a host that is off or an operator's setting explains a reason of
+// Ready. A step that knows such an explanation sets wait.explained.
+func (s *scope) isExplained(reason string) bool {
+	switch reason {
+	case v1alpha1.ReasonNodeCordoned, v1alpha1.ReasonTaintOwnershipConflict:
+		return true
+	case v1alpha1.ReasonHostNotClean, v1alpha1.ReasonAgentNotArmed:
+		return true // these have their own deadlines
+	}
+	paused := s.paused() || s.waiting.reason == v1alpha1.ReasonPaused
+	slowSetUp := reason == v1alpha1.ReasonWaitingForInfrastructure && s.maySetUpSlowly()
+	return s.waiting.explained || paused || slowSetUp || s.hostMayBeOff()
+}
+
+// hostMayBeOff reports whether the host does not answer. Without a probe, a kubelet that has stopped
+// reporting is the only sign of that.
+func (s *scope) hostMayBeOff() bool {
+	if s.condition(v1alpha1.ConditionHostAway).status == metav1.ConditionTrue {
+		return true
+	}
+	return s.node != nil && s.node.Silent && s.lacks == "" && s.shouldWork()
+}
+
+// maySetUpSlowly reports whether the operator's own commands or provider may still be at work.
+func (s *scope) maySetUpSlowly() bool {
+	if failed := s.infrastructure != nil && k0smotron.FailureMessage(s.infrastructure) != ""; failed || s.machineAge() >= setUpTimeout {
+		return false
+	}
+	return !k0smotron.GetsJoinCheck(s.sm) || k0smotron.HasOwnJoinCommands(s.sm)
+}
+
+// agentFault returns the condition AgentReady of a Ready Node whose owner lacks the protection that the
+// spec asks for, unless the condition AwaitingNode already reports that.
+func (s *scope) agentFault() verdict {
+	agent := s.condition(v1alpha1.ConditionAgentReady)
+	check, _ := s.sm.AgentCheck()
+	if agent.status != metav1.ConditionFalse || check == v1alpha1.AgentCheckOff || !s.hasReadyNode() || s.lacks != "" {
+		return verdict{}
+	}
+	switch {
+	case s.machine.GetDeletionTimestamp() != nil:
+		return verdict{}
+	case agent.reason == v1alpha1.ReasonNoInstaller:
+		return verdict{} // the shell tool may protect the owner
+	case agent.reason == v1alpha1.ReasonNoNode, agent.reason == v1alpha1.ReasonInstalling && !s.node.NotArmed:
+		return verdict{} // the condition lags behind the Node
+	}
+	return agent
+}
+
+// showWaitingOwner puts a reclaim that has not begun into status.message, which kubectl get -o wide
+// shows.
+func (s *scope) showWaitingOwner() {
+	s.sm.Status.Message = cmp.Or(s.condition(v1alpha1.ConditionReclaimWaiting).message, s.sm.Status.Message)
+}

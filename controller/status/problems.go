@@ -1,0 +1,200 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+// The rules of NeedsPerson. Each returns nil if it does not apply.
+
+func (m machine) waitingOwner() *Problem {
+	if !m.is(v1alpha1.ConditionReclaimWaiting) {
+		return nil
+	}
+	return problem(v1alpha1.ReasonReclaimWaiting, "its owner waits for the reclaim", m.condition(v1alpha1.ConditionReclaimWaiting))
+}
+
+func (m machine) fault() *Problem {
+	ready, isFault := m.condition(v1alpha1.ConditionReady), ReadyFault(m.status) != nil
+	ready.Message = cmp.Or(ready.Message, m.status.Message)
+	switch {
+	case isFault && ready.Reason == v1alpha1.ReasonAPIError:
+		return problem(ready.Reason, ready.Message, ready)
+	case m.status.Phase == v1alpha1.PhaseError:
+		return problem(ready.Reason, "phase Error: "+ready.Reason, ready)
+	case isFault:
+		return takesNoPods(ready)
+	}
+	return nil
+}
+
+// outdated finds a machine that is only Ready because its status is old. The times of a shared
+// schedule are those of its provider, and may be overdue.
+func (m machine) outdated() *Problem {
+	missed := func(at *metav1.Time) bool { return at != nil && m.now.Sub(at.Time) > statusTimeout }
+	var change string
+	switch {
+	case m.condition(v1alpha1.ConditionSpotScheduleResolved).Status != "", m.status.SpotSchedule != nil:
+		return nil
+	case m.status.Phase == v1alpha1.PhaseInactive && missed(m.status.NextActivation):
+		change = "opened"
+	case m.status.Phase == v1alpha1.PhaseActive && missed(m.status.NextCleanup):
+		change = "closed"
+	default:
+		return nil
+	}
+	return &Problem{
+		Reason: StatusOutdated, Summary: "its schedule has " + change + ", and the controller has not updated its status",
+		Message: "The schedule has " + change + ", and the status was not updated. Read the controller's log",
+	}
+}
+
+func (m machine) lostCluster() *Problem {
+	reachable := m.condition(v1alpha1.ConditionChildClusterReachable)
+	if reachable.Status != metav1.ConditionFalse || !m.lasts(reachable, connectTimeout) {
+		return nil
+	}
+	return problem(v1alpha1.ReasonNotConnected, "the controller does not reach the child cluster", reachable)
+}
+
+func (m machine) unarmed() *Problem {
+	if !Unarmed(m.status, m.now) {
+		return nil
+	}
+	return m.agentProblem(v1alpha1.ReasonAgentNotArmed)
+}
+
+// sharedOutage exempts hosts that do not answer, because people go home at the same time.
+func (m machine) sharedOutage() *Problem {
+	if !m.is(v1alpha1.ConditionSharedOutage) || !m.is(v1alpha1.ConditionAwaitingNode) {
+		return nil
+	}
+	outage := m.condition(v1alpha1.ConditionSharedOutage)
+	if !m.lasts(m.condition(v1alpha1.ConditionAwaitingNode), ArmingDelay) {
+		return nil // its host has just booted, or its agent is being updated
+	}
+	return problem(outage.Type, "does not work for a cause that others share: "+outage.Reason, outage)
+}
+
+// stuck applies the deadline to the condition AwaitingProgress. That condition repeats the message of
+// another one. If it does not, a controller up to 1.5.0 has written the status since.
+func (m machine) stuck() *Problem {
+	wait := m.condition(v1alpha1.ConditionAwaitingProgress)
+	repeats := func(kind string) bool {
+		c := m.condition(kind)
+		return wait.Status == metav1.ConditionTrue && c.Status == metav1.ConditionFalse && c.Message == wait.Message
+	}
+	switch {
+	case repeats(v1alpha1.ConditionAgentReady):
+		if m.lasts(wait, ArmingDelay) && m.lasts(m.condition(v1alpha1.ConditionMachineReady), ArmingDelay) {
+			return m.agentProblem(wait.Reason)
+		}
+	case !repeats(v1alpha1.ConditionReady):
+		return m.stuckWithoutRecord()
+	case m.lasts(wait, progressTimeout) && !m.isBeingRepaired():
+		return m.describeWait(wait)
+	}
+	return nil
+}
+
+// isBeingRepaired reports whether the wait belongs to a replacement, which has its own alert.
+func (m machine) isBeingRepaired() bool {
+	return Broken(m.status) && !m.is(v1alpha1.ConditionShuttingDown)
+}
+
+func (m machine) describeWait(wait metav1.Condition) *Problem {
+	switch {
+	case m.is(v1alpha1.ConditionShuttingDown):
+		return isNotRemoved(wait)
+	case wait.Reason == v1alpha1.ReasonAddressInUse:
+		return problem(wait.Reason, "another machine uses the host", wait)
+	case wait.Reason == v1alpha1.ReasonHostUnfit, wait.Reason == v1alpha1.ReasonWaitingForInfrastructure:
+		return problem(wait.Reason, "does not join: "+wait.Message, wait) // these reasons have many causes
+	}
+	return takesNoPods(wait)
+}
+
+// stuckWithoutRecord finds the waits that are recognizable in the status of a controller up to 1.5.0.
+func (m machine) stuckWithoutRecord() *Problem {
+	ready, shutdown := m.condition(v1alpha1.ConditionReady), m.condition(v1alpha1.ConditionShuttingDown)
+	blockers := []string{v1alpha1.ReasonInfrastructureStuck, v1alpha1.ReasonClusterGone, v1alpha1.ReasonDeletionHook}
+	switch created := m.status.LastScheduledTime; {
+	case slices.Contains(blockers, shutdown.Reason) && m.lasts(shutdown, progressTimeout):
+		return isNotRemoved(shutdown)
+	case ready.Reason == v1alpha1.ReasonWaitingForBootstrap && created != nil && m.now.Sub(created.Time) >= progressTimeout:
+		return takesNoPods(ready)
+	}
+	return nil
+}
+
+// stuckEmergency finds an emergency removal that does not end. The condition ShuttingDown is set again
+// after a pause or a wait for the host, which restarts the deadline.
+func (m machine) stuckEmergency() *Problem {
+	removal, shutdown := m.status.RemovalUnderWay(), m.condition(v1alpha1.ConditionShuttingDown)
+	switch {
+	case removal == nil, m.is(v1alpha1.ConditionHostAway), shutdown.Reason == v1alpha1.ReasonPaused:
+		return nil
+	case m.now.Sub(removal.ObservedAt.Time) < progressTimeout, !m.lasts(shutdown, progressTimeout):
+		return nil
+	case shutdown.Reason != "":
+		return isNotRemoved(shutdown)
+	}
+	return isNotRemoved(metav1.Condition{
+		Reason: v1alpha1.ReasonMachineDeleting, Message: "The Machine still exists after its emergency removal. See: kubectl describe machine NAME",
+	})
+}
+
+func (m machine) replaced() *Problem {
+	if !Broken(m.status) {
+		return nil
+	}
+	replacement := m.condition(v1alpha1.ConditionReplacement)
+	found := problem(v1alpha1.ReasonMachineReplaced, "being replaced, because it had no Ready Node", replacement)
+	switch cmp.Or(m.status.Replacement, &v1alpha1.ReplacementStatus{}).Reason {
+	case v1alpha1.ReasonAgentNotArmed:
+		found.Summary, found.OfAgent = "being replaced, because it had no armed agent", true
+	case v1alpha1.ReasonAddressInUse:
+		if !m.lasts(replacement, progressTimeout) {
+			return nil // the Machine was not broken
+		}
+		found.Summary = "being replaced, because its host has moved"
+	}
+	return found
+}
+
+func (m machine) notClean() *Problem {
+	unclean := m.condition(v1alpha1.ConditionHostNotClean)
+	if unclean.Reason != v1alpha1.ReasonKubeletRuns || !m.lasts(unclean, progressTimeout) {
+		return nil
+	}
+	return problem(v1alpha1.ReasonHostNotClean, "has left its cluster, and k0s still runs on its host", unclean)
+}
+
+func (m machine) unresolved() *Problem {
+	resolved := m.condition(v1alpha1.ConditionSpotScheduleResolved)
+	if resolved.Status != metav1.ConditionFalse || !m.lasts(resolved, providerTimeout) {
+		return nil
+	}
+	return problem(ScheduleUnresolved, "the shared schedule gives no answer", resolved)
+}
+
+func (m machine) agentProblem(reason string) *Problem {
+	agent := m.condition(v1alpha1.ConditionAgentReady)
+	return &Problem{Reason: reason, Summary: "not armed: " + cmp.Or(agent.Reason, reason), Message: agent.Message, OfAgent: true}
+}
+
+func takesNoPods(c metav1.Condition) *Problem {
+	return problem(c.Reason, "takes no pods: "+c.Reason, c)
+}
+
+func isNotRemoved(c metav1.Condition) *Problem {
+	return problem(c.Reason, "its removal does not end: "+c.Reason, c)
+}
+
+func problem(reason, summary string, from metav1.Condition) *Problem {
+	return &Problem{Reason: reason, Summary: summary, Message: from.Message}
+}

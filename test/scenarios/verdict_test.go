@@ -1,0 +1,202 @@
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/test/sim"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
+)
+
+const specOwnCommands = `"bootstrapSpec":{"spec":{"preStartCommands":["install-drivers"]}}`
+
+func (d desk) lend(spec string) desk {
+	d.add(spec).AwaitLent(5 * time.Minute)
+	return d
+}
+
+// keepMachine adds a finalizer that no client removes.
+func (d desk) keepMachine() desk {
+	machine := d.Machine().DeepCopy()
+	machine.SetFinalizers(append(machine.GetFinalizers(), "example.org/stays"))
+	require.NoError(d.t, d.w.Management.Update(d.t.Context(), machine))
+	return d
+}
+
+func (d desk) pauseCluster(paused bool) {
+	d.patch(d.w.Management, d.w.Cluster(), fmt.Sprintf(`{"spec":{"paused":%t}}`, paused))
+}
+
+// staysQuiet lets time pass in which check has no error and no alert fires.
+func (m *monitor) staysQuiet(d time.Duration) {
+	m.t.Helper()
+	for range d / scrapeInterval {
+		m.w.Always("check has no error", scrapeInterval, func() bool { return check.Machine(m.SM(), time.Now()).Level != check.Error })
+		m.scrape()
+		require.Empty(m.t, m.firing)
+	}
+}
+
+func TestVerdict_LastingFaultHasAnErrorAndAnAlertWithin30Minutes(t *testing.T) {
+	const stuck, replaced, apiError = "FiveSpotMachineBlocked", "FiveSpotMachineReplaced", "FiveSpotAPIError"
+	const leave = specClosed + "," + specNoGrace
+	refuses := func(status int) func(desk) { return func(d desk) { d.add("").Refusal = status } }
+	joinsWith := func(defect sim.Defect) func(desk) { return func(d desk) { d.add("").Break(defect) } }
+	down := sim.Answer{Refuse: webhookDown("failed calling webhook")}
+	type fault struct {
+		alert, says string
+		begin       func(desk)
+	}
+	each(t, map[string]fault{
+		"full disk":          {stuck, "disk is too full", refuses(hostscripts.StatusDiskFull)},
+		"firewall":           {stuck, "the host's firewall", refuses(hostscripts.StatusFirewallAtRisk)},
+		"port in use":        {stuck, "kubelet's port", refuses(hostscripts.StatusPortInUse)},
+		"check fails":        {stuck, "hostunfit", refuses(hostscripts.StatusUnchecked)},
+		"no sudo":            {stuck, "useSudo", joinsWith(sim.NoSudo)},
+		"revoked key":        {replaced, "no Ready Node", joinsWith(sim.NoLogin)},
+		"no registration":    {replaced, "no Ready Node", joinsWith(sim.NoRegistration)},
+		"Node is not Ready":  {replaced, "no Ready Node", func(d desk) { d.lend("").Break(sim.NotReady) }},
+		"no agent":           {replaced, "agents error", joinsWith(sim.NoAgentImage)},
+		"set-up hangs":       {stuck, "does not join", func(d desk) { d.add("").SetUpTime = 24 * time.Hour }},
+		"invalid schedule":   {stuck, "InvalidSchedule", func(d desk) { d.add(specInvalid) }},
+		"invalid entry":      {stuck, "InvalidEntry", func(d desk) { d.lend("").spec(`"killIfCommands":["idea","kubelet"]`) }},
+		"disk pressure":      {stuck, "DiskPressure", func(d desk) { d.lend("").SetPressure(corev1.NodeDiskPressure, true) }},
+		"deletion hangs":     {stuck, "MachineDeleting", func(d desk) { d.lend("").keepMachine().spec(leave) }},
+		"reclaim hangs":      {stuck, "MachineDeleting", func(d desk) { d.lend("").keepMachine().Start(sim.Program) }},
+		"kill switch hangs":  {stuck, "MachineDeleting", func(d desk) { d.lend("").keepMachine().spec(specKill) }},
+		"child cluster down": {"FiveSpotChildClusterLost", "child cluster", func(d desk) { d.lend("").w.ChildDown() }},
+		"no Cluster": {stuck, "ClusterGone", func(d desk) {
+			require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.w.Cluster()))
+			d.w.Pass(time.Second)
+			d.add("")
+		}},
+		"address in use": {stuck, "another machine", func(d desk) {
+			d.other("ws-2").lend("")
+			d.w.Add(d.Name, sim.Address("ws-2"))
+		}},
+		"drain fails": {stuck, "Draining", func(d desk) {
+			d.lend("").answer("list Pod", down)
+			d.spec(leave + `,"nodeDrainTimeout":"0s"`)
+		}},
+		"ConfigMap is refused": {"FiveSpotAgentNotArmed", "NotProjected", func(d desk) {
+			d.lend("").forbid("patch ConfigMap")
+			d.spec(`"killIfCommands":["idea","java"]`)
+		}},
+		"agent dies during a pause": {stuck, "Silent", func(d desk) {
+			d.lend("").pauseCluster(true)
+			d.Break(sim.AgentDead)
+		}},
+		"DELETE fails in a reclaim": {apiError, "failed calling webhook", func(d desk) {
+			d.lend("").answer("delete Machine", down)
+			d.request()
+		}},
+		"owner waits": {"FiveSpotRequestWaiting", "its owner waits", func(d desk) {
+			d.lend("").answer("get Node", down)
+			d.request()
+		}},
+	}, func(t *testing.T, d desk, _ string, f fault) {
+		d.w.Allow(sim.RuleOneEvent, sim.RuleNodeGone)
+		f.begin(d)
+		m := d.monitor()
+		for range 30 * time.Minute / scrapeInterval {
+			d.w.Pass(scrapeInterval)
+			if m.scrape(); slices.Contains(m.firing, f.alert) {
+				break
+			}
+		}
+		require.Contains(t, m.firing, f.alert)
+		report := check.Machine(d.SM(), time.Now())
+		require.Equal(t, check.Error, report.Level)
+		require.Contains(t, fmt.Sprint(report), f.says)
+	})
+}
+
+// Each wait lasts longer than a deadline and an alert together. What follows it gets a new deadline.
+func TestVerdict_ExplainedWaitHasNoErrorAndNoAlert(t *testing.T) {
+	type wait struct{ begin, end func(desk) }
+	nothing := func(desk) {}
+	each(t, map[string]wait{
+		"off at the start":       {func(d desk) { d.add("").PowerOff() }, desk.PowerOn},
+		"off while lent":         {func(d desk) { d.lend("").PowerOff() }, desk.PowerOn},
+		"asleep while lent":      {func(d desk) { d.lend("").Sleep() }, desk.PowerOn},
+		"off at the end":         {func(d desk) { d.lend("").PowerOff(); d.spec(specClosed) }, desk.PowerOn},
+		"off at the kill switch": {func(d desk) { d.lend("").PowerOff(); d.spec(specKill) }, desk.PowerOn},
+		"owner works late":       {func(d desk) { d.add("").Start(sim.Program) }, func(d desk) { d.Close(sim.Program) }},
+		"owner keeps the host":   {func(d desk) { d.add("").Break(sim.KeepFile) }, func(d desk) { d.Repair(sim.KeepFile) }},
+		"battery":                {func(d desk) { d.add("").Refusal = hostscripts.StatusOnBattery }, func(d desk) { d.Refusal = 0 }},
+		"long grace period":      {func(d desk) { d.lend("").spec(specClosed + `,"gracefulShutdownTimeout":"41m"`) }, nothing},
+		"slow commands":          {func(d desk) { d.add(specOwnCommands).SetUpTime = 41 * time.Minute }, nothing},
+		"cordon":                 {func(d desk) { d.lend("").EditNode(func(n *corev1.Node) { n.Spec.Unschedulable = true }) }, nothing},
+		"pause":                  {func(d desk) { d.lend("").pauseCluster(true); d.spec(specClosed) }, func(d desk) { d.pauseCluster(false) }},
+		"reclaim during a pause": {func(d desk) { d.lend("").pauseCluster(true); d.Start(sim.Program) }, func(d desk) { d.pauseCluster(false) }},
+		"long drain": {func(d desk) {
+			d.lend("").blockEvictions()
+			d.spec(specClosed + "," + specNoGrace + `,"nodeDrainTimeout":"41m"`)
+		}, nothing},
+		"no agent is required": {func(d desk) {
+			d.add("").Break(sim.NoAgentImage)
+			d.annotate(d.SM(), v1alpha1.AgentCheckAnnotation, `"off"`)
+		}, nothing},
+		"another machine holds the host": {func(d desk) {
+			d.other("ws-2").lend("").reclaim()
+			d.w.Add(d.Name, sim.Address("ws-2"))
+		}, nothing},
+	}, func(_ *testing.T, d desk, _ string, w wait) {
+		d.PullTime = 30 * time.Second
+		w.begin(d)
+		m := d.monitor()
+		m.staysQuiet(40 * time.Minute)
+		w.end(d)
+		m.staysQuiet(12 * time.Minute)
+	})
+}
+
+func TestVerdict_EndsWhenTheHostIsRepaired(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.add("").Refusal = hostscripts.StatusDiskFull
+		d.w.Pass(8 * time.Minute)
+		d.w.StopController()
+		d.w.StartController(sim.Flags{})
+		d.w.Pass(3 * time.Minute)
+		require.Equal(t, v1alpha1.ReasonHostUnfit, blocked(d.Host), "a restart does not move the deadline")
+		d.awaitCondition("Ready=False/HostRefuses", "disk")
+		d.Refusal = 0
+		d.AwaitLent(5 * time.Minute)
+		d.monitor().staysQuiet(time.Minute)
+	})
+}
+
+func TestWaitingOwner_IsInTheMessageColumn(t *testing.T) {
+	sim.Run(t, sim.Options{Flags: sim.Flags{SuspendEject: true}}, func(t *testing.T, w *sim.World) {
+		d := desk{w.Lent("ws-1"), t, w}
+		d.request()
+		w.Pass(time.Minute)
+		require.Contains(t, d.SM().Status.Message, "its owner still waits")
+		d.annotateNode(reclaim.AnnotationRequested, "false")
+		w.Pass(time.Minute)
+		require.Empty(t, d.SM().Status.Message)
+	})
+}
+
+func TestJoinQueue_FailedStatusUpdateIsRepeated(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d desk) {
+		d.add(specClosed).AwaitPhase(v1alpha1.PhaseInactive, time.Minute)
+		for _, name := range "abcdef" {
+			d.w.Add(string(name)).SetUpTime = 4 * time.Minute
+		}
+		d.w.Pass(5 * time.Second)
+		stop := failWith(d.w, "patch ScheduledMachine/status", 0, webhookDown)
+		d.spec(specOpen)
+		d.w.Pass(3 * time.Second)
+		stop()
+		d.awaitCondition("Ready=False/Pending", "--max-joins")
+	})
+}

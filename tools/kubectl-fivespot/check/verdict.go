@@ -1,0 +1,81 @@
+package check
+
+import (
+	"strings"
+	"time"
+	"unicode"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/status"
+)
+
+// The checks "machines" and "agents". Only status.NeedsPerson makes one of them an error.
+
+// Machine returns the result of these two checks for one machine. It needs no cluster.
+func Machine(sm *v1alpha1.ScheduledMachine, now time.Time) (report Report) {
+	c := &Checker{Now: now}
+	report.add("machines", c.progress(sm)...)
+	report.add("agents", c.agent(sm)...)
+	return report
+}
+
+func (c *Checker) progress(sm *machine) []Finding {
+	if problem := status.NeedsPerson(&sm.Status, c.Now); problem != nil && !problem.OfAgent {
+		return needsPerson(problem)
+	}
+	return state(sm)
+}
+
+func (c *Checker) agent(sm *machine) []Finding {
+	if problem := status.NeedsPerson(&sm.Status, c.Now); problem != nil && problem.OfAgent {
+		return needsPerson(problem)
+	}
+	return agentState(sm)
+}
+
+func needsPerson(problem *status.Problem) []Finding {
+	return failure(printable(problem.Summary), explained(problem.Reason))
+}
+
+// printable returns the text of a webhook or an API server on one line, without control characters.
+func printable(text string) string {
+	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+}
+
+func state(sm *machine) []Finding {
+	ready := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReady)
+	switch {
+	case ready == nil || sm.Status.ObservedGeneration < sm.Generation:
+		return warning("the controller has not handled the spec yet", "check again; if this remains, read the controller's log")
+	case meta.IsStatusConditionFalse(sm.Status.Conditions, v1alpha1.ConditionSpotScheduleResolved):
+		return warning("the shared schedule gives no answer", explained(v1alpha1.ConditionSpotScheduleResolved))
+	case ready.Status != metav1.ConditionTrue:
+		return warning("not ready: "+ready.Reason, explained(ready.Reason))
+	}
+	return ok("ready")
+}
+
+func agentState(sm *machine) []Finding {
+	agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
+	required, _ := sm.AgentCheck()
+	switch {
+	case len(sm.Spec.KillIfCommands) == 0:
+		return warning("no program reclaims the machine", "set spec.killIfCommands, unless it has no owner")
+	case sm.Status.NodeRef == nil:
+		return ok("none needed without a Node")
+	case required == v1alpha1.AgentCheckOff:
+		return ok("exempt by the annotation agent-check")
+	case agent == nil:
+		return warning("no report yet", explained(v1alpha1.ConditionAgentReady))
+	case agent.Status == metav1.ConditionTrue:
+		return ok("armed")
+	case agent.Status == metav1.ConditionUnknown:
+		return warning("no current report: "+agent.Reason, explained(agent.Reason))
+	case agent.Reason == v1alpha1.ReasonNoInstaller:
+		return warning("pods run without an agent, because the child cluster has no installer", explained(agent.Reason))
+	}
+	return warning("not armed yet: "+agent.Reason, explained(agent.Reason))
+}
