@@ -78,7 +78,7 @@ Refused, though TOML allows them: quoted or dotted keys, tables, triple-quoted s
 number formats.
 
 Limits
-  Only the first 128 KiB of a process's arguments are searched.
+  pgrep reads the first 128 KiB of a process's arguments, so text after that is not found.
   A program that starts and exits between two scans is missed.
   The script's ancestors never match, so do not start it from a terminal inside a listed IDE.
   If the API server is unreachable, the script retries until it answers.
