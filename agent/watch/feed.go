@@ -22,7 +22,8 @@ type feed struct {
 	diedAt, lossLoggedAt time.Time
 
 	opened, ended chan feedResult
-	lost          chan struct{}
+	// lost is set when events were lost, and unread when the arguments of a process were not read.
+	lost, unread chan struct{}
 }
 
 // feedResult is the result of opening or reading a feed. It is ignored if ctx has ended, because
@@ -34,7 +35,7 @@ type feedResult struct {
 }
 
 func newFeed() feed {
-	return feed{opened: make(chan feedResult), ended: make(chan feedResult), lost: make(chan struct{}, 1)}
+	return feed{opened: make(chan feedResult), ended: make(chan feedResult), lost: make(chan struct{}, 1), unread: make(chan struct{}, 1)}
 }
 
 // openFeed opens the feed in a goroutine, unless it is open or being opened.
@@ -136,7 +137,10 @@ func (l *loop) check(ctx context.Context, r *process.Reader, event procevents.Ev
 		return
 	}
 	hit, err := r.Check(ctx, event.PID, a.matcher)
-	if err != nil {
+	switch {
+	case errors.Is(err, process.ErrBlocked):
+		poke(l.feed.unread)
+	case err != nil:
 		l.counters.gone.Add(1)
 	}
 	if hit != nil && !a.tolerated.admits(l.fs, newRunning(*hit)) && !(event.Renamed && a.exempt.Load().has(newRunning(*hit))) {

@@ -98,6 +98,8 @@ func (l *loop) run() {
 			l.openFeed()
 		case <-l.feed.lost:
 			l.eventsLost()
+		case <-l.feed.unread:
+			l.sweepAgain()
 		case <-l.nextSweep.C():
 			l.startSweep()
 		case err := <-l.sweep.ended:

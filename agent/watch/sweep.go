@@ -16,6 +16,10 @@ type sweep struct {
 	restart, again bool
 	ended          chan error
 	endedAt        time.Time
+	// beganBlocked reports whether a read was blocked when the sweep began, and abandoned is
+	// counters.blocked at that time.
+	beganBlocked bool
+	abandoned    uint64
 }
 
 // newSweep returns a sweep whose channel has room for one result, so that a sweep can end after its
@@ -44,6 +48,7 @@ func (l *loop) startSweep() {
 	l.nextSweep.Stop()
 	ctx, cancel := context.WithCancel(l.ctx)
 	l.sweep.cancel = cancel
+	l.sweep.abandoned, l.sweep.beganBlocked = l.counters.blocked.Load(), l.fs.Blocked() > 0
 	l.tasks.Go(func() { l.sweep.ended <- l.sweepOnce(ctx, a) })
 }
 
@@ -100,11 +105,17 @@ func (l *loop) sweepEnded(err error) {
 		l.startSweep()
 	case again:
 		l.sweepAgain()
-	case l.feed.up && l.partial: // a read may only have been slow
+	case l.feed.up && l.sweepSkipped(): // a read may only have been slow
 		l.nextSweep.Reset(partialSweepInterval)
 	case l.feed.up:
 		l.nextSweep.Reset(SlowSweepInterval)
 	default:
 		l.nextSweep.Reset(a.matcher.Config().PollInterval())
 	}
+}
+
+// sweepSkipped reports whether the last sweep may have skipped a process. That includes one whose
+// blocked read has returned before the end of the sweep.
+func (l *loop) sweepSkipped() bool {
+	return l.partial || l.sweep.beganBlocked || l.counters.blocked.Load() != l.sweep.abandoned
 }
