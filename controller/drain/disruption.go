@@ -3,13 +3,16 @@ package drain
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -56,13 +59,19 @@ func (d Disruption) markAll(ctx context.Context, connection *childcluster.Connec
 	group.Wait()
 }
 
-// mark sets the condition. With final, no kubelet will report the end of the pod. An error is only
-// logged, because the pod has to end in any case.
+// mark sets the condition. With final, no kubelet will report the end of the pod. An error that
+// persists is only logged, because the pod has to end in any case.
 func (d Disruption) mark(ctx context.Context, connection *childcluster.Connection, pod *metav1.PartialObjectMetadata, final bool) {
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
-	err := connection.Mark(ctx, func(ctx context.Context) error {
-		return retry.RetryOnConflict(retry.DefaultRetry, func() error { return d.patch(ctx, connection.Client, pod, final) })
+	transient := func(err error) bool {
+		unanswered := errors.Is(childcluster.Explain(err), childcluster.ErrNotAnswering)
+		return ctx.Err() == nil && (unanswered || apierrors.IsConflict(err))
+	}
+	// The attempts span 1.2 s, which ends before the kubelet kills a deleted pod.
+	backoff := wait.Backoff{Duration: 10 * time.Millisecond, Factor: 3, Steps: 6}
+	err := retry.OnError(backoff, transient, func() error {
+		return connection.Mark(ctx, func(ctx context.Context) error { return d.patch(ctx, connection.Client, pod, final) })
 	})
 	if err != nil && !childcluster.Moved(err) {
 		ctrl.LoggerFrom(ctx).Info("Setting the condition DisruptionTarget failed", "pod", client.ObjectKeyFromObject(pod), "reason", err.Error())
