@@ -13,6 +13,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/failure"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -67,7 +68,7 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, er
 		return 0, nil
 	}
 	if host.Silent && !node.OutOfService {
-		err = ignoreGone(drain.TakeOutOfService(ctx, s.child, node, host.Off))
+		err = failure.OfChild(ignoreGone(drain.TakeOutOfService(ctx, s.child, node, host.Off)))
 	}
 	return hostprobe.Interval, errors.Join(err, r.storeHoldup(ctx, s, capi.Holdup{Reason: v1alpha1.ReasonHostAway, Message: host.Waiting, Stuck: true}))
 }
@@ -127,7 +128,7 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 	}
 	kubelet, err := version.ParseGeneric(node.KubeletVersion)
 	stalls := err == nil && kubelet.LessThan(version.MajorMinor(1, 37))
-	if !stalls || r.hostKillsPods(ctx, s) {
+	if !stalls || r.hostKillsPods(ctx, s) || !r.awaitsPods(s) {
 		return 0, nil
 	}
 	if s.cleared() != nil || s.podsAlive > 0 {
@@ -162,7 +163,7 @@ func (r *Reconciler) awaitPods(ctx context.Context, s *scope) (time.Duration, er
 		return pollInterval, err
 	}
 	if err := r.forcePods(ctx, s); err != nil && !r.completesDespite(ctx, s, err) {
-		return 0, err
+		return 0, failure.OfChild(err)
 	}
 	return 0, nil
 }

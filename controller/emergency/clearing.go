@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/failure"
 )
 
 const (
@@ -17,10 +18,16 @@ const (
 	// deletes, and by headStartLimit in all.
 	headStartDelay = 250 * time.Millisecond
 	headStartLimit = 2 * time.Second
+	// podDeleteTimeout replaces a longer PodKillWait while the requests for the pods fail or hang. The
+	// kubelet only kills pods that are deleted, so the clean-up of the host has to do it then. A
+	// Node that is still there stays beyond the five seconds after which its agent signals the guard.
+	podDeleteTimeout = 6 * time.Second
+	// minClearingTimeout is the time that these requests get even if PodKillWait is over.
+	minClearingTimeout = time.Second
 )
 
 // startClearing cordons the Node, unless it is deleted, and marks and deletes its pods, even if the
-// cordon fails. It sets s.marked, s.giveWay and s.cleared.
+// cordon fails. It sets s.marked, s.giveWay, s.cleared and s.clearingDeadline.
 //
 // If the host kills the pods, their deletes would only slow down those of Node and Machine, which
 // have it do so. They are then postponed until s.cleared is called. During concurrent removals the
@@ -56,7 +63,8 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 		})
 	})
 	leaveBurst, burstOver := r.bursts.join(childcluster.Key(s.sm))
-	s.marked = marking.Done()
+	waitLeft := r.PodKillWait - r.Now().Sub(s.steps.ObservedAt.Time)
+	s.marked, s.clearingDeadline = marking.Done(), time.Now().Add(min(max(waitLeft, minClearingTimeout), podDeleteTimeout))
 	s.giveWay = func() {
 		leaveBurst()
 		awaitEither(burstOver, headStart.Done())
@@ -65,8 +73,28 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 		leaveBurst()
 		endHeadStart()
 		group.Wait()
-		return errors.Join(cordonErr, podErr)
+		return failure.OfChild(errors.Join(cordonErr, podErr))
 	}
+}
+
+// awaitsPods reports whether the kubelet gets more time to kill the pods. If it does, the requests
+// of startClearing have ended.
+func (r *Reconciler) awaitsPods(s *scope) bool {
+	if !s.onChild() {
+		return false
+	}
+	answered := make(chan error, 1)
+	go func() { answered <- s.cleared() }()
+	select {
+	case <-answered: // removeUrgently returns the error
+	case <-time.After(time.Until(s.clearingDeadline)):
+		return false
+	}
+	limit := r.PodKillWait
+	if s.steps.PodsDeletedAt == nil {
+		limit = min(limit, podDeleteTimeout)
+	}
+	return s.steps.PodsGoneAt == nil && r.within(s.steps.ObservedAt, limit)
 }
 
 // beginHeadStart returns a context that ends when the deletes of pods must no longer wait. Removals

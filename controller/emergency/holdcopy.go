@@ -3,6 +3,7 @@ package emergency
 import (
 	"context"
 	"encoding/json"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,12 +13,15 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
+// holdRetryInterval is the least time between two attempts to copy a hold.
+const holdRetryInterval = 30 * time.Second
+
 // +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines,verbs=patch
 
 // copyHold writes HoldAnnotation, because a restore or a move drops the status, and a removal can
-// take days. A failure stops nothing: package scheduledmachine writes it after the removal.
+// take days. A failure stops nothing: package scheduledmachine also writes it after the removal.
 func (r *Reconciler) copyHold(ctx context.Context, s *scope) {
-	if s.reclaim == nil || s.known.holdFailed || s.sm.HoldIsCopied() {
+	if s.reclaim == nil || r.within(s.known.holdFailedAt, holdRetryInterval) || s.sm.HoldIsCopied() {
 		return
 	}
 	text, _ := json.Marshal(s.sm.Status.Reclaim) // strings and times always encode
@@ -27,7 +31,7 @@ func (r *Reconciler) copyHold(ctx context.Context, s *scope) {
 	case err == nil:
 		s.sm, s.known.written = changed, changed.DeepCopy()
 	case !apierrors.IsConflict(err):
-		s.known.holdFailed = true
+		s.known.holdFailedAt = *r.now()
 		ctrl.LoggerFrom(ctx).Info("Copying the hold to its annotation failed", "reason", err.Error())
 	}
 }

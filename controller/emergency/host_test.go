@@ -66,6 +66,7 @@ func TestReclaim_OldRequestWaitsForHost(t *testing.T) {
 	f.reconcile(r)
 	require.Zero(t, f.pods())
 	require.True(t, exists(t, f.management, f.machine), "without the Machine, k0s would stay on the host")
+	require.True(t, f.stored().HoldIsCopied(), "a restore during the wait would lose the hold")
 	require.True(t, meta.IsStatusConditionTrue(f.stored().Status.Conditions, v1alpha1.ConditionHostAway))
 
 	up = true

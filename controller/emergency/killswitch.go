@@ -12,6 +12,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/failure"
 )
 
 // beginTermination reports whether the kill switch has a Machine to remove, and prepares
@@ -81,7 +82,7 @@ func (r *Reconciler) cancelTermination(ctx context.Context, s *scope) error {
 			return err
 		}
 		if ignoreGone(err) != nil {
-			return err
+			return failure.OfChild(err)
 		}
 	}
 	err := r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {

@@ -28,11 +28,9 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	if machine == nil || !k0smotron.CleanUpKillsPods(machine) {
-		_ = s.cleared() // removeUrgently returns its error
-		if s.steps.PodsGoneAt == nil && s.onChild() && r.within(s.steps.ObservedAt, r.PodKillWait) {
-			return nil
-		}
+	cleanUpKillsPods := machine != nil && k0smotron.CleanUpKillsPods(machine)
+	if !cleanUpKillsPods && r.awaitsPods(s) {
+		return nil
 	}
 	return r.deleteObjects(ctx, s, machine)
 }

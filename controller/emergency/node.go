@@ -7,6 +7,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/failure"
 )
 
 // onChild reports whether there is a Node to remove and a connection to its cluster. If the cluster
@@ -68,7 +69,7 @@ func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 	<-s.marked
 	gone := s.node(ctx) == nil
 	if err := s.child.DeleteNode(ctx, s.steps.NodeName, s.steps.NodeUID); err != nil {
-		return err
+		return failure.OfChild(err)
 	}
 	s.steps.NodeDeletedAt = r.doneAt(s, gone)
 	return nil

@@ -2,6 +2,7 @@ package emergency
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/failure"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/queueing"
@@ -65,8 +67,9 @@ type Reconciler struct {
 	// Instance names this process in events.
 	Instance string
 
-	memory memory
-	bursts bursts
+	memory   memory
+	bursts   bursts
+	failures failure.Tracker
 	// deleting is the number of removals that have not completed their deletes. All others
 	// postpone their events and final status, because the API server is the bottleneck when many
 	// machines leave at once.
@@ -109,26 +112,50 @@ func (r *Reconciler) Controller() setup.Controller {
 
 // Reconcile continues the removal of a machine, or begins it if its Node or its spec requests one.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
-	if r.Duty != nil && !r.Duty.Active() {
-		return ctrl.Result{}, nil // enqueueAll enqueues it again
+	sm, err := r.handledMachine(ctx, req)
+	if sm == nil {
+		r.failures.Forget(r.Metrics, req.NamespacedName)
+		return ctrl.Result{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
+	attempt, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
+	s := r.scope(attempt, sm)
+	result, err := r.reconcile(attempt, s)
+	if err != nil && s.recorded {
+		return ctrl.Result{}, errors.Join(err, r.handleFailure(ctx, sm, err))
+	}
+	r.failures.Forget(r.Metrics, req.NamespacedName)
+	return result, err
+}
+
+// handledMachine returns the cached ScheduledMachine, or nil if this replica does not handle it.
+func (r *Reconciler) handledMachine(ctx context.Context, req ctrl.Request) (*v1alpha1.ScheduledMachine, error) {
+	if r.Duty != nil && !r.Duty.Active() {
+		return nil, nil // enqueueAll enqueues it again
+	}
 	sm := &v1alpha1.ScheduledMachine{}
 	if err := r.Client.Get(ctx, req.NamespacedName, sm); err != nil {
 		r.memory.forget(req.NamespacedName)
-		return ctrl.Result{}, client.IgnoreNotFound(err)
+		return nil, client.IgnoreNotFound(err)
 	}
 	if capi.MovedAway(sm) {
-		return ctrl.Result{}, nil
+		return nil, nil
 	}
-	s := r.scope(ctx, sm)
+	return sm, nil
+}
+
+func (r *Reconciler) reconcile(ctx context.Context, s *scope) (ctrl.Result, error) {
 	if s.steps == nil {
 		if begun, err := r.begin(ctx, s); err != nil || !begun {
 			return ctrl.Result{}, err
 		}
+		*s.known = remembered{written: s.known.written}
 	}
-	return r.remove(ctx, s)
+	result, err := r.remove(ctx, s)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	return result, r.clearFailure(ctx, s)
 }
 
 // begin reports whether the machine has to be removed now, and prepares the removal record.

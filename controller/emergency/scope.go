@@ -42,6 +42,8 @@ type scope struct {
 	// podsAlive is the number of pods whose containers may still run.
 	cleared   func() error
 	podsAlive int
+	// clearingDeadline is when the deletes of Node and Machine stop waiting for cleared.
+	clearingDeadline time.Time
 }
 
 // scope prepares the reconcile of one ScheduledMachine. If the cache does not have this package's
@@ -112,8 +114,8 @@ type remembered struct {
 	resumed, sawPods bool
 	// reported reports whether the events of this removal are stored.
 	reported bool
-	// holdFailed reports whether HoldAnnotation could not be written.
-	holdFailed bool
+	// holdFailedAt is when writing HoldAnnotation last failed.
+	holdFailedAt metav1.MicroTime
 	// hostUpAt is when the host was last found to be up; hostBackAt is the first such time after the
 	// removal has waited for it.
 	hostUpAt, hostBackAt metav1.MicroTime

@@ -42,8 +42,7 @@ func (r *Reconciler) storeRecord(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	s.recorded = true
-	*s.known = remembered{written: s.known.written, steps: s.steps}
+	s.recorded, s.known.steps = true, s.steps
 	return nil
 }
 
@@ -101,7 +100,12 @@ func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Hold
 	condition := metav1.Condition{
 		Type: v1alpha1.ConditionShuttingDown, Status: metav1.ConditionTrue, Reason: holdup.Reason, Message: holdup.Message, ObservedGeneration: s.sm.Generation,
 	}
+	wasExempt := shown != nil && (shown.Reason == v1alpha1.ReasonHostAway || shown.Reason == v1alpha1.ReasonPaused)
+	resumes := wasExempt && shown.Reason != holdup.Reason
 	return r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+		if resumes { // the deadline of the deletion counts from lastTransitionTime
+			meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
+		}
 		meta.SetStatusCondition(&status.Conditions, condition)
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
 		if holdup.Reason == v1alpha1.ReasonHostAway {
@@ -205,7 +209,8 @@ func (r *Reconciler) warn(ctx context.Context, sm *v1alpha1.ScheduledMachine, id
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		return false, nil
-	case apierrors.IsForbidden(err): // a quota, or a namespace that is being deleted; the removal must not wait for it
+	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
+		// A quota, a policy, or a namespace that is being deleted. The removal must not wait for that.
 		ctrl.LoggerFrom(ctx).Info("Event refused", "event", reason, "reason", err.Error())
 	case err != nil:
 		return false, fmt.Errorf("recording event %s: %w", reason, err)

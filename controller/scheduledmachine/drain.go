@@ -15,6 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/failure"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
@@ -135,7 +136,7 @@ func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
 	if last := s.condition(v1alpha1.ConditionShuttingDown); last.reason == v1alpha1.ReasonDraining {
 		unmount.message = last.message // the event DrainTimedOut lists the pods from it
 	}
-	return unmount, ofChild(drain.DeletePodsWithVolumes(ctx, s.child, s.node))
+	return unmount, failure.OfChild(drain.DeletePodsWithVolumes(ctx, s.child, s.node))
 }
 
 // markRemainingPods sets the condition DisruptionTarget on the pods that end with the Machine. An
@@ -169,13 +170,13 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 	}
 	live, err := s.child.LiveNode(ctx, s.node.Name)
 	if live == nil || live.Unschedulable {
-		return ofChild(err)
+		return failure.OfChild(err)
 	}
 	s.sm.Status.Shutdown.CordonedNodeUID = live.UID
 	if err := r.store(ctx, s); err != nil {
 		return err
 	}
-	return ofChild(s.child.PatchNode(ctx, live.Name, live.UID, childcluster.NodePatch{
+	return failure.OfChild(s.child.PatchNode(ctx, live.Name, live.UID, childcluster.NodePatch{
 		Unschedulable: new(true), Annotations: map[string]any{v1alpha1.CordonedAnnotation: "true"},
 	}))
 }

@@ -11,6 +11,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/failure"
 )
 
 // cancelShutdown cancels a shutdown when the schedule opens again, or when a silent Node is back.
@@ -21,7 +22,7 @@ func cancelShutdown(ctx context.Context, s *scope) (wait, error) {
 	}
 	err := returnToService(ctx, s)
 	if nodeGone := childcluster.Moved(err) && !apierrors.IsConflict(err); err != nil && !nodeGone {
-		return wait{}, ofChild(err)
+		return wait{}, failure.OfChild(err)
 	}
 	s.sm.Status.Shutdown = nil
 	return wait{}, nil

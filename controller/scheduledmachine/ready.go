@@ -10,6 +10,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
+	"5spot.finos.org/node-reclaim/controller/failure"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
@@ -88,7 +89,7 @@ func (s *scope) withdrawReady() {
 	if outdated := wasOut || isNew; !outdated || !s.facts().due() {
 		return
 	}
-	s.sm.Status.Phase, s.sm.Status.Message = v1alpha1.PhasePending, short(retryingPrefix+describeError(s.fault))
+	s.sm.Status.Phase, s.sm.Status.Message = v1alpha1.PhasePending, short(retryingPrefix+failure.Describe(s.fault))
 	s.set(v1alpha1.ConditionScheduled, s.scheduled())
 	s.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonPending, s.sm.Status.Message))
 }

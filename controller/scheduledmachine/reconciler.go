@@ -137,8 +137,8 @@ func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) 
 		r.forgetFailure(request.NamespacedName)
 		return ctrl.Result{}, nil
 	case err != nil:
-		failed := r.failures.of(request.NamespacedName).with(err, r.Now())
-		r.recordFailure(request.NamespacedName, failed, failed.persists())
+		failed := r.failures.Of(request.NamespacedName).With(err, r.Now())
+		r.recordFailure(request.NamespacedName, failed, failed.Persists())
 		return ctrl.Result{}, err
 	}
 	return r.Reconcile(ctx, sm)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/controller/failure"
 	"5spot.finos.org/node-reclaim/controller/repair"
 )
 
@@ -45,5 +46,5 @@ func (r *Reconciler) takeOutOfService(ctx context.Context, s *scope) error {
 	if err := r.cordon(ctx, s); err != nil {
 		return err
 	}
-	return ofChild(drain.TakeOutOfService(ctx, s.child, s.node, s.host.Off))
+	return failure.OfChild(drain.TakeOutOfService(ctx, s.child, s.node, s.host.Off))
 }
