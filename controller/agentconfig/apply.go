@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	apply "k8s.io/client-go/applyconfigurations/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -118,27 +119,57 @@ func (a action) applyNamespace(ctx context.Context, c client.Client) error {
 }
 
 // applyConfigMap overwrites manual edits, since the name is reserved for this controller. A
-// ConfigMap that cannot be changed, because it is immutable or full, is replaced.
+// ConfigMap whose own content prevents the change is replaced. An admission policy answers with the
+// same status code, but then the agent has to keep the configuration that it has.
 func (a action) applyConfigMap(ctx context.Context, c client.Client, ownerID string) error {
-	err := a.applyConfigMapOnto(ctx, c, ownerID)
-	if !apierrors.IsInvalid(err) || childcluster.Moved(err) {
-		return err
+	refusal := a.applyConfigMapOnto(ctx, c, ownerID)
+	if !apierrors.IsInvalid(refusal) || childcluster.Moved(refusal) {
+		return refusal
 	}
 	there := &corev1.ConfigMap{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(a.node)}, there); err != nil {
+	err := c.Get(ctx, client.ObjectKey{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(a.node)}, there)
+	if err != nil || canStore(there, a.text) {
+		return refusal
+	}
+	return a.replaceConfigMap(ctx, c, ownerID, there)
+}
+
+// canStore reports whether the API server's validation allows text as the ConfigMap's configuration.
+func canStore(configMap *corev1.ConfigMap, text string) bool {
+	size := len(text) - len(configMap.Data[reclaim.ConfigKey])
+	for _, value := range configMap.Data {
+		size += len(value)
+	}
+	for _, value := range configMap.BinaryData {
+		size += len(value)
+	}
+	_, binary := configMap.BinaryData[reclaim.ConfigKey]
+	return !ptr.Deref(configMap.Immutable, false) && !binary && size <= corev1.MaxSecretSize
+}
+
+// replaceConfigMap deletes the old ConfigMap only if a dry run shows that the new one is admitted.
+func (a action) replaceConfigMap(ctx context.Context, c client.Client, ownerID string, old *corev1.ConfigMap) error {
+	trial := &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: old.Namespace, Name: old.Name, Labels: a.configLabels(ownerID)},
+		Data:       map[string]string{reclaim.ConfigKey: a.text},
+	}
+	if err := c.Create(ctx, trial, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
 		return err
 	}
-	uid := there.UID
-	if err := c.Delete(ctx, there, client.Preconditions{UID: &uid}); err != nil {
+	if err := c.Delete(ctx, old, client.Preconditions{UID: new(old.UID)}); err != nil {
 		return err
 	}
 	a.uid = ""
 	return a.applyConfigMapOnto(ctx, c, ownerID)
 }
 
+func (a action) configLabels(ownerID string) map[string]string {
+	return map[string]string{reclaim.LabelProjectedBy: ownerID, v1alpha1.ScheduledMachineLabel: a.machine}
+}
+
 func (a action) applyConfigMapOnto(ctx context.Context, c client.Client, ownerID string) error {
 	configMap := apply.ConfigMap(reclaim.ConfigMapName(a.node), reclaim.Namespace).
-		WithLabels(map[string]string{reclaim.LabelProjectedBy: ownerID, v1alpha1.ScheduledMachineLabel: a.machine}).
+		WithLabels(a.configLabels(ownerID)).
 		WithData(map[string]string{reclaim.ConfigKey: a.text})
 	if a.uid != "" {
 		configMap.WithUID(a.uid)

@@ -3,8 +3,10 @@ package agentconfig
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +25,7 @@ func TestActions_OnAPIServer(t *testing.T) {
 	t.Run("an action does not change an object with another UID", func(t *testing.T) { testPreconditions(t, admin) })
 	t.Run("all fields have one field manager and are removed", func(t *testing.T) { testCleanup(t, admin) })
 	t.Run("a ConfigMap that cannot be updated is replaced", func(t *testing.T) { testReplaceConfigMap(t, admin) })
+	t.Run("a ConfigMap that a policy refuses is kept", func(t *testing.T) { testRefusedConfigMap(t, admin) })
 	t.Run("the label is removed even if the annotation is missing", func(t *testing.T) { testCleanupWithoutMark(t, admin) })
 }
 
@@ -100,6 +103,32 @@ func testReplaceConfigMap(t *testing.T, admin client.Client) {
 		require.NoError(t, action{verb: applyConfig, node: name, machine: name, text: "match_commands = ['java']"}.run(t.Context(), admin, ownerID), name)
 		require.NoError(t, admin.Get(t.Context(), client.ObjectKeyFromObject(there), there))
 		require.Equal(t, map[string]string{reclaim.ConfigKey: "match_commands = ['java']"}, there.Data, name)
+	}
+}
+
+func testRefusedConfigMap(t *testing.T, admin client.Client) {
+	t.Helper()
+	ctx, name := t.Context(), metav1.ObjectMeta{Name: "freeze"}
+	rule := admissionv1.NamedRuleWithOperations{}
+	rule.Operations = []admissionv1.OperationType{admissionv1.Create, admissionv1.Update}
+	rule.APIGroups, rule.APIVersions, rule.Resources = []string{""}, []string{"v1"}, []string{"configmaps"}
+	require.NoError(t, admin.Create(ctx, &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicySpec{
+		MatchConstraints: &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{rule}},
+		Validations:      []admissionv1.Validation{{Expression: `object.?data[?'reclaim.toml'].orValue('') != 'refused'`}},
+	}}))
+	require.NoError(t, admin.Create(ctx, &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{
+		PolicyName: name.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny},
+	}}))
+	refuses := func(c client.Client, node string) bool {
+		return apierrors.IsInvalid(action{verb: applyConfig, node: node, machine: node, text: "refused"}.run(ctx, c, ownerID))
+	}
+	require.Eventually(t, func() bool { return refuses(client.NewDryRunClient(admin), "missing") }, time.Minute, 100*time.Millisecond)
+
+	for node, immutable := range map[string]bool{"kept": false, "kept-immutable": true} {
+		there := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(node)}, Immutable: &immutable}
+		require.NoError(t, admin.Create(ctx, there))
+		require.True(t, refuses(admin, node), node)
+		require.NoError(t, admin.Get(ctx, client.ObjectKeyFromObject(there), there), node)
 	}
 }
 

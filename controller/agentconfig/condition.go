@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -122,6 +123,8 @@ func (o *observed) refusal(node string) *verdict {
 			return unknown(v1alpha1.ReasonUnreachable, "%s", childcluster.ErrNotAnswering)
 		case f.action.verb == addTaint:
 			return no(v1alpha1.ReasonNotTainted, "%s; allow the user of the child cluster's kubeconfig to change taints", reclaim.CleanReason(f.Error()))
+		case apierrors.IsInvalid(f.err), apierrors.IsBadRequest(f.err):
+			return no(v1alpha1.ReasonNotProjected, "%s; check the child cluster's admission policies. The controller's log has the full answer", reclaim.CleanReason(f.Error()))
 		default:
 			return no(v1alpha1.ReasonNotProjected, "%s", reclaim.CleanReason(f.Error()))
 		}

@@ -85,3 +85,18 @@ func TestAgentConfig_RemovedIfMachineWasDeletedDuringOutage(t *testing.T) {
 		require.NotNil(t, d.other("ws-3").AgentConfig(), "the ConfigMap of another management cluster")
 	})
 }
+
+func TestAgentConfig_RefusedByAPolicyIsReportedAndKept(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		allow := d.answer("patch ConfigMap", policyDenies)
+		d.add("").awaitCondition("AgentReady=False/NotProjected", "admission policies")
+		allow()
+		d.AwaitLent(5 * time.Minute)
+
+		working := d.AgentConfig().DeepCopy()
+		d.answer("patch ConfigMap", policyDenies)
+		d.spec(`"killIfCommands":["steam"]`)
+		d.awaitCondition("AgentReady=False/NotProjected", "admission policies")
+		require.Equal(t, working, d.AgentConfig())
+	})
+}
