@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -131,28 +130,31 @@ func (l *lent) awaitText(text string) *corev1.Node {
 	return n
 }
 
+// record returns the path of the file that the agent writes after its first sweep.
+func (l *lent) record() string { return filepath.Join(filepath.Dir(l.Config()), "record.json") }
+
 func (l *lent) awaitLog(text string) {
 	l.t.Helper()
 	require.Eventually(l.t, func() bool { return strings.Contains(l.agent.Log(), text) }, waitTimeout, poll, text)
 }
 
 func leavesAgainAndAgain(l *lent, command string) {
+	l.await("armed")
+	l.stop()
+	program := startWaiting(l.t, "ev"+command)
+	l.start()
 	began := time.Now()
-	pid := startByEvent(l.t, l.Workstation, command, func() string { return l.agent.Log() }, func() {
-		l.stop()
-		require.NoError(l.t, l.Clear(l.t.Context()))
-		l.start()
-	})
+	program.matchByEvent(l.t, l.Workstation, l.record(), l.agent.Log)
 	n := l.await("requested")
 	request, there := reclaim.RequestFrom(n.Annotations, time.Now())
 	require.True(l.t, there)
-	require.Equal(l.t, "process-match: "+command, request.Reason)
+	require.Equal(l.t, "process-match: "+program.name, request.Reason)
 	require.WithinRange(l.t, request.At, began.Truncate(time.Second), time.Now())
 	require.Regexp(l.t, `"mode":"`+connector+`"`, n.Annotations[reclaim.AnnotationAgentState])
 	l.awaitLog("state=requested") // if cleared earlier, the agent would repeat the first request
 
 	require.NoError(l.t, l.Clear(l.t.Context())) // the program still runs, so there must be another request
-	l.awaitLog(fmt.Sprintf("match.pid=%d match.comm=%s match.list=match_commands match.entry=%[2]s match.source=sweep", pid, command))
+	l.awaitLog(fmt.Sprintf("match.pid=%d match.comm=%s match.list=match_commands match.entry=%[2]s match.source=sweep", program.pid, program.name))
 	require.Eventually(l.t, func() bool { // the state on the Node may still be the first request's
 		second, there := reclaim.RequestFrom(l.await("requested").Annotations, time.Now())
 		return there && second.At.After(request.At)
@@ -173,10 +175,7 @@ func reportsWhatRuns(l *lent, command string) {
 	l.stop() // a running agent could handle the program's event after the new entry
 	sleeper(l.t, added)
 	l.start()
-	require.Eventually(l.t, func() bool {
-		_, err := os.Stat(filepath.Join(filepath.Dir(l.Config()), "record.json"))
-		return err == nil
-	}, waitTimeout, poll, "the first sweep does not end")
+	awaitFirstSweep(l.t, l.record())
 	require.NoError(l.t, l.Match(command, added))
 	reported := `"alreadyRunning":["` + added + `"]`
 	l.awaitText(reported)
@@ -250,26 +249,4 @@ func sleeper(t *testing.T, name string) *os.Process {
 	link := filepath.Join(t.TempDir(), name)
 	require.NoError(t, os.Symlink("/bin/sleep", link))
 	return proctest.Start(t, link, link, "3600")
-}
-
-// startByEvent starts a program and returns its PID once its exec event has caused a request. If a
-// sweep finds the program first, startByEvent calls reset and tries again. reset has to clear the
-// request and restart the agent. Otherwise a retry would hide a broken first subscription.
-func startByEvent(t *testing.T, w *workstation.Workstation, name string, log func() string, reset func()) int {
-	t.Helper()
-	for range 10 {
-		require.NoError(t, w.Await(t.Context(), "armed"), "%s", later(log))
-		program := sleeper(t, name)
-		require.NoError(t, w.Await(t.Context(), "requested"), "%s", later(log))
-		match := regexp.MustCompile(fmt.Sprintf(`match\.pid=%d .*match\.source=(exec|sweep)`, program.Pid))
-		require.Eventually(t, func() bool { return match.MatchString(log()) }, waitTimeout, poll, "%s", later(log))
-		if match.FindStringSubmatch(log())[1] == "exec" {
-			return program.Pid
-		}
-		require.NoError(t, program.Kill())
-		_, _ = program.Wait()
-		reset()
-	}
-	require.FailNow(t, "only sweeps find the program", log())
-	return 0
 }

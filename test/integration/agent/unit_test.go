@@ -20,6 +20,7 @@ import (
 )
 
 func testUnit(t *testing.T, cp *controlplane.ControlPlane, binary string) {
+	program := startWaiting(t, owner(99))
 	m := startManager(t, binary)
 
 	t.Log("The unit is active without a Node")
@@ -48,12 +49,8 @@ func testUnit(t *testing.T, cp *controlplane.ControlPlane, binary string) {
 	require.Equal(t, "1", m.show("NRestarts"))
 
 	t.Log("The unit's restrictions do not keep the kernel's process events from the agent")
-	startByEvent(t, w, "unit-owner", m.log, func() {
-		m.must("stop", unit)
-		require.NoError(t, w.Clear(t.Context()))
-		m.must("start", unit)
-	})
-	m.awaitStatus("requested: process-match: unit-owner")
+	program.matchByEvent(t, w, fmt.Sprintf("/proc/%d/root/run/user-manager/5spot-reclaim-agent/record.json", m.PID()), m.log)
+	m.awaitStatus("requested: process-match: " + program.name)
 
 	m.must("stop", unit)
 	require.Equal(t, "inactive", m.show("ActiveState"), "the unit must not fail or be killed after the timeout")
