@@ -45,7 +45,7 @@ type line struct {
 // of that many bytes.
 func startAgent(t *testing.T, namespaces uintptr, receiveBuffer int) *agent {
 	t.Helper()
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	cmd := exec.Command("/proc/self/exe", "-test.run=^TestObserverProcess$")
 	// The agent is killed in the end, and cannot remove its temporary files itself.
 	cmd.Env = append(os.Environ(), "OWNER="+owner(), "RECEIVE_BUFFER="+strconv.Itoa(receiveBuffer), "TMPDIR="+t.TempDir())
@@ -182,7 +182,7 @@ func burst(t *testing.T, n int) {
 }
 
 func TestCase21_AnotherPIDNamespace(t *testing.T) {
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	listener, err := procevents.Dial(t.Context(), procevents.ReceiveBuffer) // makes the kernel send events to all sockets
 	require.NoError(t, err)
 	defer listener.Close()

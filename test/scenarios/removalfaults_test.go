@@ -32,7 +32,7 @@ func TestRemoval_ReportsRequestsThatKeepFailing(t *testing.T) {
 		"Machine hangs": {"delete Machine", sim.Answer{Delay: time.Hour}, "deadline exceeded"},
 		"Event":         {"create Event", webhookFails, "failed calling webhook"},
 		"Node":          {"delete Node", policyDenies, "rejected the request: Unprocessable Entity"},
-		"Pod":           {"delete Pod", policyDenies, "rejected the request: Unprocessable Entity"},
+		"Pod":           {"list Pod", policyDenies, "rejected the request: Unprocessable Entity"},
 	}, func(t *testing.T, d desk, f fault) {
 		d.w.Allow(sim.RuleOneEvent, sim.RuleNodeGone)
 		d.patch(d.w.Management, d.w.Cluster(), `{"spec":{"paused":true}}`) // keeps the removal under way

@@ -49,7 +49,7 @@ type lent struct {
 
 func TestAgent(t *testing.T) {
 	slow.Test(t, "runs the agent under systemd")
-	proctest.NeedRoot(t)
+	proctest.NeedProcessEvents(t)
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	binary, err := workstation.BuildAgent(t.Context(), t.TempDir())
 	require.NoError(t, err)
