@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/yaml"
 )
 
 // With postBuild, Flux replaces ${name} by nothing, or stops the Kustomization in strict mode. It
@@ -31,4 +32,26 @@ func TestManifests_SurviveTheSubstitutionOfFlux(t *testing.T) {
 		return err
 	}))
 	require.NotZero(t, files)
+}
+
+// Deleting a CRD deletes its objects, and with them the owners' opt-outs and holds.
+func TestCRDs_AreNeverPruned(t *testing.T) {
+	files, err := filepath.Glob("*/*.yaml")
+	require.NoError(t, err)
+	crds := 0
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		var object struct {
+			Kind     string
+			Metadata struct{ Annotations map[string]string }
+		}
+		require.NoError(t, yaml.Unmarshal(text, &object), file)
+		if object.Kind == "CustomResourceDefinition" {
+			crds++
+			assert.Equal(t, "disabled", object.Metadata.Annotations["kustomize.toolkit.fluxcd.io/prune"], file)
+			assert.Equal(t, "Prune=false,Delete=false", object.Metadata.Annotations["argocd.argoproj.io/sync-options"], file)
+		}
+	}
+	require.NotZero(t, crds)
 }

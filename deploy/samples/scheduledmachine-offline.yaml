@@ -1,5 +1,5 @@
 # A workstation that joins without the Internet. See docs/guides/offline.md.
-apiVersion: 5spot.finos.org/v1alpha1
+apiVersion: 5spot.finos.org/v1beta1
 kind: ScheduledMachine
 metadata:
   name: ws-offline

@@ -1,6 +1,6 @@
 # A workstation that joins a cluster at night and on weekends, and leaves it at once when its owner
 # starts IntelliJ IDEA or Steam. docs/reference/api.md describes every field.
-apiVersion: 5spot.finos.org/v1alpha1
+apiVersion: 5spot.finos.org/v1beta1
 kind: ScheduledMachine
 metadata:
   # Machine, bootstrap and infrastructure objects get this name, and so does the Node.
@@ -21,8 +21,7 @@ spec:
     timezone: Europe/Zurich
   # If empty, no agent is installed and requests are ignored. Use names of programs, not of
   # runtimes: "java" matches any JVM. The arguments are searched, too, so "idea" also matches
-  # "less ideas.md". An entry with a slash, such as "/bin/idea", does not, but it misses a program
-  # that is started by its name alone. Case matters.
+  # "less ideas.md". "comm:idea" matches the command name only. Case matters.
   killIfCommands: [idea, steam]
   # After a reclaim, the owner keeps the machine for this time. Then it joins again when the
   # schedule is open and the host allows it.

@@ -121,6 +121,9 @@ func (p *plugin) create(ctx context.Context, wanted []*lend.Machine, until time.
 		} else if !until.IsZero() {
 			err = m.Open(ctx, c, until)
 		}
+		if err == nil && !m.Exists && !dryRun {
+			errs = append(errs, m.KeepRuntimeFields(ctx, c))
+		}
 		errs = append(errs, err)
 		return err != nil
 	})

@@ -41,7 +41,7 @@ func Validate(ctx context.Context, c client.Client, namespace string, machines [
 		case exists && stored.endpoint() == m.endpoint():
 			m.Model, m.Exists = stored, true
 		case exists:
-			err = fmt.Errorf("%s exists with the address %s; choose another name, or change it with kubectl edit sm", m.GetName(), stored.endpoint())
+			err = fmt.Errorf("%s exists with the address %s; choose another name, or change it with kubectl edit sm --field-manager=5spot, or in Git", m.GetName(), stored.endpoint())
 		case byEndpoint[m.endpoint()] != "":
 			err = m.sameAddress(byEndpoint[m.endpoint()])
 		default:
@@ -59,7 +59,7 @@ func (m *Machine) Create(ctx context.Context, c client.Client) error {
 	if err := m.provideSecret(ctx, c); err != nil {
 		return err
 	}
-	return explain(c.Create(ctx, m.DeepCopy(), strict))
+	return explain(c.Create(ctx, m.DeepCopy(), strict, creator))
 }
 
 func (m *Machine) provideSecret(ctx context.Context, c client.Client) error {

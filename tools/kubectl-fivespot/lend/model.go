@@ -44,6 +44,8 @@ func Sample() (Model, error) {
 	if err == nil {
 		model.remove("clusterName", "bootstrapSpec.spec.version", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone")
 		model.SetNamespace("")
+		// Every released CRD serves this version, and users' kustomize patches may select it.
+		model.SetAPIVersion(v1alpha1.GroupVersion.String())
 	}
 	return model, err
 }
