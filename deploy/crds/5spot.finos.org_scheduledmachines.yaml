@@ -81,10 +81,10 @@ spec:
               afterReclaim:
                 default: Return
                 description: |-
-                  afterReclaim decides how long the machine is held out of the cluster after an emergency removal.
-                  Return: for spec.returnAfter, or until the annotation 5spot.finos.org/release is set. Hold:
-                  until that annotation is set. DisableSchedule: spec.schedule.enabled, or spec.enabled if the
-                  schedule is a reference, is set to false, and the machine is held out until it is true again.
+                  afterReclaim selects how long the machine stays out of the cluster after a reclaim. Return waits
+                  for spec.returnAfter. Hold waits indefinitely. The annotation 5spot.finos.org/release ends
+                  either wait. DisableSchedule sets spec.schedule.enabled to false (spec.enabled if the schedule
+                  is a reference), and waits until a user sets that field to true.
                 enum:
                 - Return
                 - Hold
@@ -95,7 +95,8 @@ spec:
                   for example a K0sWorkerConfig.
                 properties:
                   apiVersion:
-                    description: apiVersion of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
+                    description: apiVersion is the API version of the object, for
+                      example bootstrap.cluster.x-k8s.io/v1beta1.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
@@ -104,7 +105,7 @@ spec:
                         infrastructure.cluster.x-k8s.io/v1beta1'
                       rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
                   kind:
-                    description: kind of the object, for example K0sWorkerConfig.
+                    description: kind is the kind of the object, for example K0sWorkerConfig.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -112,13 +113,14 @@ spec:
                     - message: 'kind: CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   metadata:
-                    description: metadata has labels and annotations for the object.
+                    description: metadata sets labels and annotations on the object.
                       A change applies to the next Machine.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: annotations of the object.
+                        description: annotations are the annotations to set on the
+                          object.
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -130,7 +132,7 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: labels of the object.
+                        description: labels are the labels to set on the object.
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -141,8 +143,9 @@ spec:
                             !k.startsWith('5spot.finos.org/'))
                     type: object
                   spec:
-                    description: spec of the object. The provider's own schema validates
-                      it; an unknown field is an error.
+                    description: |-
+                      spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
+                      error.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -152,8 +155,8 @@ spec:
                 type: object
               clusterName:
                 description: |-
-                  clusterName is the Cluster API Cluster that the machine joins. It is in the same namespace, and
-                  so is its kubeconfig Secret, <clusterName>-kubeconfig. It cannot be changed.
+                  clusterName is the name of the Cluster API Cluster that the machine joins. The Cluster and its
+                  Secret <clusterName>-kubeconfig must be in the same namespace. The field is immutable.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -166,15 +169,15 @@ spec:
                   rule: self == oldSelf
               enabled:
                 description: |-
-                  enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
-                  true. spec.schedule.enabled has the same effect. Default: true.
+                  enabled controls whether the machine may be lent. If false, the machine is drained, removed and
+                  kept out of the cluster. spec.schedule.enabled has the same effect. Default: true.
                 type: boolean
               gracefulShutdownTimeout:
                 default: 5m
                 description: |-
-                  gracefulShutdownTimeout is the time between the end of the schedule and the start of the drain:
-                  a whole number with unit s, m or h, at most 24h. If the schedule begins again before it is over,
-                  the machine stays in the cluster. Emergency removals ignore it.
+                  gracefulShutdownTimeout is the time between the end of the schedule and the start of the drain,
+                  for example 90s, 5m or 1h (at most 24h). If the schedule reopens during this time, the machine
+                  stays in the cluster. Emergency removals do not wait.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
@@ -183,24 +186,37 @@ spec:
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               hostIsolation:
                 description: |-
-                  hostIsolation is what the cluster cannot reach on the host. Mounts (default): it has a mount
-                  namespace of its own, if the host supports that. Files: it also sees no home directories,
-                  sessions and removable disks, and leaves half of the free disk space. Full: the host's pods
-                  also do not reach its VPN, containers, virtual machines and servers. That holds only for pods on
-                  kube-router's bridge, and pods of other hosts still reach a server that listens on the LAN.
-                  None: it shares the mounts of the host. A host that cannot provide Files or Full refuses to
-                  join. It applies from the next join of a host that k0smotron reaches over SSH.
+                  hostIsolation selects how far the cluster is isolated from the host. With None, the cluster
+                  shares the host's mounts. Mounts gives the cluster its own mount namespace, if the host supports
+                  that. Files also hides home directories, sessions and removable disks, and keeps half of the
+                  free disk space for the owner. Full also blocks traffic from the host's pods to the owner's VPN,
+                  containers, VMs and servers. That firewall covers only pods on kube-router's bridge, and pods on
+                  other hosts can still reach a server that listens on the LAN. A host that cannot provide Files
+                  or Full refuses to join. A change applies from the next join, and only to hosts that k0smotron
+                  provisions over SSH. Default: Mounts.
                 enum:
                 - None
                 - Mounts
                 - Files
                 - Full
                 type: string
+              hostNetworking:
+                description: |-
+                  hostNetworking selects the Node's network. With Shared, the Node uses the host's interfaces and
+                  IP address. With Dedicated, the Node gets a network namespace with a macvlan interface and an IP
+                  address from DHCP, and the host does not join without them. Dedicated requires a K0sWorkerConfig
+                  and a RemoteMachine without a pool or provisionJob. A change applies from the next join.
+                  Default: Shared.
+                enum:
+                - Shared
+                - Dedicated
+                type: string
               hostPriority:
                 description: |-
-                  hostPriority is the priority of pods, kubelet and containerd for the host's processors and disks.
-                  Idle (default): they get only what the owner leaves unused. Normal: they compete with the owner's
-                  programs. It applies from the next join of a host that k0smotron reaches over SSH.
+                  hostPriority is the CPU and disk priority of pods, the kubelet and containerd. With Idle, they
+                  get only what the owner leaves unused. With Normal, they compete with the owner's programs. A
+                  change applies from the next join, and only to hosts that k0smotron provisions over SSH.
+                  Default: Idle.
                 enum:
                 - Idle
                 - Normal
@@ -210,7 +226,8 @@ spec:
                   object, for example a RemoteMachine.
                 properties:
                   apiVersion:
-                    description: apiVersion of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
+                    description: apiVersion is the API version of the object, for
+                      example bootstrap.cluster.x-k8s.io/v1beta1.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
@@ -219,7 +236,7 @@ spec:
                         infrastructure.cluster.x-k8s.io/v1beta1'
                       rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
                   kind:
-                    description: kind of the object, for example K0sWorkerConfig.
+                    description: kind is the kind of the object, for example K0sWorkerConfig.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -227,13 +244,14 @@ spec:
                     - message: 'kind: CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   metadata:
-                    description: metadata has labels and annotations for the object.
+                    description: metadata sets labels and annotations on the object.
                       A change applies to the next Machine.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: annotations of the object.
+                        description: annotations are the annotations to set on the
+                          object.
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -245,7 +263,7 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: labels of the object.
+                        description: labels are the labels to set on the object.
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -256,8 +274,9 @@ spec:
                             !k.startsWith('5spot.finos.org/'))
                     type: object
                   spec:
-                    description: spec of the object. The provider's own schema validates
-                      it; an unknown field is an error.
+                    description: |-
+                      spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
+                      error.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -267,25 +286,25 @@ spec:
                 type: object
               kata:
                 description: |-
-                  kata is kept for the earlier version in Rust. The controller does not act on it, and the
-                  condition NotActedUpon reports that.
+                  kata exists only for compatibility with the Rust version. The controller ignores the field, and
+                  reports that in the condition NotActedUpon.
                 properties:
                   key:
-                    description: key of the object's data.
+                    description: key is the key in the object's data.
                     maxLength: 253
                     type: string
                   kind:
-                    description: kind is ConfigMap or Secret.
+                    description: 'kind is the kind of the object: ConfigMap or Secret.'
                     enum:
                     - ConfigMap
                     - Secret
                     type: string
                   name:
-                    description: name of the object.
+                    description: name is the name of the object.
                     maxLength: 253
                     type: string
                   namespace:
-                    description: namespace of the object.
+                    description: namespace is the namespace of the object.
                     maxLength: 63
                     type: string
                   restartService:
@@ -320,16 +339,17 @@ spec:
               killSwitch:
                 default: false
                 description: |-
-                  killSwitch set to true removes the machine at once, without drain, and keeps it out of the
-                  cluster until it is false.
+                  killSwitch removes the machine immediately, without a drain, when set to true. The machine stays
+                  out of the cluster until the field is false again.
                 type: boolean
               kubeconfigSecretRef:
                 description: |-
-                  kubeconfigSecretRef is the Secret with the kubeconfig that the controller uses for this machine's
-                  Node. It never falls back to another one. Default: key value of <clusterName>-kubeconfig.
+                  kubeconfigSecretRef selects the kubeconfig with which the controller manages this machine's
+                  Node. If that kubeconfig fails, the controller does not try another. If unset, the controller
+                  reads the key "value" of the Secret <clusterName>-kubeconfig.
                 properties:
                   key:
-                    description: 'key of the Secret''s data. Default: value.'
+                    description: 'key is the key in the Secret''s data. Default: value.'
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -338,7 +358,7 @@ spec:
                         ''_'' and ''.'', for example value'
                       rule: self.matches('^[A-Za-z0-9._-]+$')
                   name:
-                    description: name of the Secret.
+                    description: name is the name of the Secret.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -351,9 +371,10 @@ spec:
                 type: object
               lendWhileLocked:
                 description: |-
-                  lendWhileLocked lets the host join although programs of killIfCommands run, while all its local
-                  sessions are locked and their user is not logged in remotely. Unlocking or logging in while
-                  such a program runs reclaims the machine, and so does a new start of one. Default: false.
+                  lendWhileLocked lets the host join while its screen is locked, even if a program in
+                  killIfCommands is running. All local sessions must be locked, and their user must not be logged
+                  in remotely. Unlocking or logging in while such a program runs reclaims the machine, and so does
+                  starting a listed program. Default: false.
                 type: boolean
               machineTemplate:
                 description: machineTemplate adds labels, annotations and a version
@@ -362,7 +383,7 @@ spec:
                   annotations:
                     additionalProperties:
                       type: string
-                    description: annotations of the Machine.
+                    description: annotations are the annotations to set on the Machine.
                     maxProperties: 64
                     type: object
                     x-kubernetes-validations:
@@ -379,8 +400,8 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      labels of the Machine. Cluster API copies those with the prefixes node-role.kubernetes.io and
-                      node.cluster.x-k8s.io to the Node.
+                      labels are the labels to set on the Machine. Cluster API copies labels with the prefixes
+                      node-role.kubernetes.io and node.cluster.x-k8s.io to the Node.
                     maxProperties: 64
                     type: object
                     x-kubernetes-validations:
@@ -405,9 +426,10 @@ spec:
                 type: object
               memoryReserve:
                 description: |-
-                  memoryReserve is the part of the host's memory that pods cannot use: a size such as 8Gi, or a
-                  percentage; 0% reserves nothing. Default: 25%, but at least 4Gi and at most 75%, and more if more
-                  is in use at the join. It applies from the next join of a host that k0smotron reaches over SSH.
+                  memoryReserve is the memory that pods cannot use, as a size (8Gi) or a percentage of the host's
+                  memory (50%). 0% reserves nothing. If unset, the reserve is 25%, but at least 4Gi and at most
+                  75%, and is raised if more memory is in use when the host joins. A change applies from the next
+                  join, and only to hosts that k0smotron provisions over SSH.
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
@@ -417,10 +439,10 @@ spec:
               nodeDrainTimeout:
                 default: 5m
                 description: |-
-                  nodeDrainTimeout is the maximum duration of the drain at the end of the schedule: a whole number
-                  with unit s, m or h, at most 24h. After it, the machine is removed together with the remaining
-                  pods, even if a PodDisruptionBudget protects them. 0s means no limit, except ten minutes while
-                  the child cluster is unreachable. Emergency removals ignore it.
+                  nodeDrainTimeout limits the drain at the end of the schedule, for example to 10m (at most 24h).
+                  After the timeout, the remaining pods are deleted even if a PodDisruptionBudget protects them.
+                  With 0s the drain has no limit, but the controller waits at most ten minutes for an unreachable
+                  child cluster. Emergency removals do not drain.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
@@ -428,21 +450,23 @@ spec:
                     24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               nodeTaints:
-                description: nodeTaints are applied to the Node at its registration,
-                  or else when it is Ready.
+                description: |-
+                  nodeTaints are the taints that the controller keeps on the Node. Where possible, the Node
+                  registers with these taints. Otherwise they are added once the Node is Ready.
                 items:
                   description: NodeTaint is a taint that the controller keeps on the
                     Node.
                   properties:
                     effect:
-                      description: effect of the taint.
+                      description: effect is the effect of the taint on pods that
+                        do not tolerate it.
                       enum:
                       - NoSchedule
                       - PreferNoSchedule
                       - NoExecute
                       type: string
                     key:
-                      description: key of the taint.
+                      description: key is the key of the taint, for example example.org/workload.
                       maxLength: 317
                       minLength: 1
                       type: string
@@ -457,7 +481,7 @@ spec:
                           are reserved; use your own, for example workload'
                         rule: '!self.matches(''^(5spot\\.finos\\.org|kubernetes\\.io|node\\.kubernetes\\.io|node-role\\.kubernetes\\.io)/'')'
                     value:
-                      description: value of the taint.
+                      description: value is the value of the taint.
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
@@ -478,19 +502,19 @@ spec:
               priority:
                 default: 50
                 description: |-
-                  priority decides which machine is handled first when several are due at the same time: the one
-                  with the highest value, from 0 to 255. Default: 50.
+                  priority orders machines that are due to join at the same time. The machine with the highest
+                  value, from 0 to 255, goes first. Default: 50.
                 format: int32
                 maximum: 255
                 minimum: 0
                 type: integer
               returnAfter:
                 description: |-
-                  returnAfter is how long the machine is held out with afterReclaim: Return: a whole number with
-                  unit s, m, h or d, at most 7d. Default: 12h. After that the machine joins when its schedule is
-                  open and none of the programs in killIfCommands runs on the host. If its Machine is created
-                  within an hour, and it is reclaimed again within an hour of joining, it is held out twice as
-                  long as the last time, at least 10 minutes and at most 7 days.
+                  returnAfter is how long a reclaimed machine stays out if afterReclaim is Return, for example
+                  30m, 12h or 2d (at most 7d). The machine then rejoins once its schedule is open and no listed
+                  program is running. A repeated reclaim doubles the previous hold, to between 10 minutes and 7
+                  days. A reclaim counts as repeated if the Machine was created within an hour after the previous
+                  hold ended, and joined less than an hour ago. Default: 12h.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
@@ -504,7 +528,7 @@ spec:
                 properties:
                   apiVersion:
                     description: |-
-                      apiVersion of the object that spec.schedule refers to, for example
+                      apiVersion is the API version of the schedule provider, for example
                       spotschedules.5spot.finos.org/v1alpha1.
                     maxLength: 253
                     minLength: 1
@@ -515,8 +539,8 @@ spec:
                       rule: self.matches('^spotschedules[.]5spot[.]finos[.]org/[A-Za-z0-9][A-Za-z0-9.-]*$')
                   cron:
                     description: |-
-                      cron is a cron expression with five fields; the machine is active in every minute that matches.
-                      Excludes daysOfWeek, hoursOfDay and windows.
+                      cron is a cron expression with five fields. The schedule is open during every minute that
+                      matches. This field cannot be combined with daysOfWeek, hoursOfDay or windows.
                     maxLength: 256
                     type: string
                     x-kubernetes-validations:
@@ -526,8 +550,9 @@ spec:
                       rule: self.matches('^[ \\t]*[0-9A-Za-z*,/?-]+([ \\t]+[0-9A-Za-z*,/?-]+){4}[
                         \\t]*$')
                   daysOfWeek:
-                    description: daysOfWeek lists days (mon), ranges (mon-fri, fri-mon
-                      wraps), or both separated by commas.
+                    description: |-
+                      daysOfWeek lists the days on which the schedule is open. An item is a day (mon), a range
+                      (mon-fri), or several of these separated by commas. A range can wrap around (fri-mon).
                     items:
                       maxLength: 64
                       type: string
@@ -543,14 +568,15 @@ spec:
                   enabled:
                     default: true
                     description: |-
-                      enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
-                      true.
+                      enabled controls whether the schedule is in effect. If false, the machine is drained, removed
+                      and kept out of the cluster.
                     type: boolean
                   except:
                     description: |-
-                      except lists dates on which the machine is not active, from midnight to midnight in timezone:
-                      one date (2026-12-24), or the first and the last of several (2026-12-24/2027-01-02).
-                      2026-12-24T00:00:00Z, which kustomize makes of a date without quotes, is the same date.
+                      except lists dates on which the schedule stays closed, from midnight to midnight in the
+                      schedule's time zone. An item is a date (2026-12-24) or an inclusive range
+                      (2026-12-24/2027-01-02). Kustomize turns an unquoted date into 2026-12-24T00:00:00Z, which is
+                      accepted as the same date.
                     items:
                       maxLength: 21
                       type: string
@@ -567,8 +593,9 @@ spec:
                     x-kubernetes-list-type: set
                   hoursOfDay:
                     description: |-
-                      hoursOfDay lists hours (9), ranges (9-17 ends at 18:00, 22-6 wraps), or both separated by
-                      commas.
+                      hoursOfDay lists the hours in which the schedule is open. An item is an hour (9), a range
+                      (9-17), or several of these separated by commas. A range includes its last hour, so 9-17 ends at
+                      18:00, and can wrap around midnight (22-6).
                     items:
                       maxLength: 96
                       type: string
@@ -581,7 +608,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   kind:
-                    description: kind of that object, for example TimeBasedSpotSchedule.
+                    description: kind is the kind of the schedule provider, for example
+                      TimeBasedSpotSchedule.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -589,7 +617,8 @@ spec:
                     - message: 'spec.schedule.kind: CamelCase, for example TimeBasedSpotSchedule'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   name:
-                    description: name of that object, in the namespace of the ScheduledMachine.
+                    description: name is the name of the schedule provider, in the
+                      namespace of the ScheduledMachine.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -599,29 +628,31 @@ spec:
                       rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                   openUntil:
                     description: |-
-                      openUntil opens the schedule once, from now until this time, for example 2026-12-24T18:00:00Z.
-                      except, enabled, spec.killSwitch and the hold after a reclaim take precedence.
+                      openUntil opens the schedule once, from now until this time, for example 2026-12-24T18:00:00Z. A
+                      date in except, a disabled schedule, the kill switch and the hold after a reclaim still keep the
+                      machine out.
                     format: date-time
                     pattern: ^2[0-9]{3}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])$
                     type: string
                   timezone:
                     default: UTC
                     description: |-
-                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin.
-                      A referenced TimeBasedSpotSchedule or CapitalMarketsSchedule has its own.
+                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. For a
+                      referenced TimeBasedSpotSchedule or CapitalMarketsSchedule, set the time zone in that object.
                     maxLength: 64
                     minLength: 1
                     type: string
                   windows:
                     description: |-
-                      windows lists several pairs of daysOfWeek and hoursOfDay; the machine is active in each of them.
-                      Excludes daysOfWeek, hoursOfDay and cron.
+                      windows lists several pairs of daysOfWeek and hoursOfDay. The schedule is open during each
+                      window. This field cannot be combined with daysOfWeek, hoursOfDay or cron.
                     items:
-                      description: Window is a pair of days and hours. The machine
-                        is active in the listed hours of the listed days.
+                      description: Window is a pair of days and hours. The schedule
+                        is open in the listed hours of the listed days.
                       properties:
                         daysOfWeek:
-                          description: daysOfWeek is as in spec.schedule.
+                          description: daysOfWeek lists the window's days, in the
+                            format of spec.schedule.daysOfWeek.
                           items:
                             maxLength: 64
                             type: string
@@ -636,7 +667,8 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         hoursOfDay:
-                          description: hoursOfDay is as in spec.schedule.
+                          description: hoursOfDay lists the window's hours, in the
+                            format of spec.schedule.hoursOfDay.
                           items:
                             maxLength: 96
                             type: string
@@ -692,9 +724,10 @@ spec:
                     && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)
               wakeOnLAN:
                 description: |-
-                  wakeOnLAN has the controller wake a host that is due and does not answer over SSH. A host that
-                  is held out or disabled is not woken. One that refuses to join after it was woken is left off for
-                  12 hours, and one that refuses because of /etc/5spot/keep until it has joined again.
+                  wakeOnLAN enables Wake-on-LAN for a host that should be lent but does not answer over SSH. A
+                  host that is held out or disabled is never woken. A host that refuses to join after being woken
+                  is not woken again for 12 hours. If the host refuses because of /etc/5spot/keep, waking is
+                  suspended until its next join or `kubectl fivespot return`.
                 properties:
                   address:
                     description: |-
@@ -710,8 +743,8 @@ spec:
                       rule: self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$')
                         && !self.startsWith('169.254.')
                   macAddress:
-                    description: macAddress is that of the host's wired network card,
-                      for example 3c:52:82:0a:1b:2c.
+                    description: macAddress is the MAC address of the host's wired
+                      network card, for example 3c:52:82:0a:1b:2c.
                     maxLength: 17
                     type: string
                     x-kubernetes-validations:
@@ -747,21 +780,22 @@ spec:
             properties:
               appliedNodeTaints:
                 description: |-
-                  appliedNodeTaints are the taints that the controller owns on the Node. It lists a taint here
-                  before it applies it, and never removes a taint that is not listed.
+                  appliedNodeTaints are the taints that the controller owns on the Node. The controller records
+                  each taint here before applying it, and never removes a taint that is not listed.
                 items:
                   description: NodeTaint is a taint that the controller keeps on the
                     Node.
                   properties:
                     effect:
-                      description: effect of the taint.
+                      description: effect is the effect of the taint on pods that
+                        do not tolerate it.
                       enum:
                       - NoSchedule
                       - PreferNoSchedule
                       - NoExecute
                       type: string
                     key:
-                      description: key of the taint.
+                      description: key is the key of the taint, for example example.org/workload.
                       maxLength: 317
                       minLength: 1
                       type: string
@@ -776,7 +810,7 @@ spec:
                           are reserved; use your own, for example workload'
                         rule: '!self.matches(''^(5spot\\.finos\\.org|kubernetes\\.io|node\\.kubernetes\\.io|node-role\\.kubernetes\\.io)/'')'
                     value:
-                      description: value of the taint.
+                      description: value is the value of the taint.
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
@@ -943,7 +977,7 @@ spec:
                 x-kubernetes-map-type: atomic
               lastHost:
                 description: |-
-                  lastHost identifies the host of a Node that has another name than the ScheduledMachine. If the
+                  lastHost identifies the host if its Node is named differently from the ScheduledMachine. If the
                   host registers that Node without a Machine, the controller removes the Node.
                 properties:
                   machineID:
@@ -1021,19 +1055,19 @@ spec:
                 properties:
                   apiVersion:
                     default: v1
-                    description: apiVersion is always v1. The earlier version in Rust
-                      cannot read a reference without it.
+                    description: apiVersion is the API version of a Node, always v1.
+                      The Rust version requires this field.
                     type: string
                   kind:
                     default: Node
-                    description: kind is always Node.
+                    description: kind is the kind of the object, always Node.
                     type: string
                   name:
-                    description: name of the Node.
+                    description: name is the name of the Node.
                     type: string
                   uid:
-                    description: uid of the Node. A later Node with the same name
-                      has another one.
+                    description: uid is the UID of the Node, which distinguishes it
+                      from a later Node with the same name.
                     type: string
                 required:
                 - name
@@ -1086,8 +1120,9 @@ spec:
                     format: date-time
                     type: string
                   id:
-                    description: id identifies this removal. It is the value to give
-                      the release annotation.
+                    description: |-
+                      id identifies this removal. To end the hold, set the annotation 5spot.finos.org/release to this
+                      value.
                     type: string
                   machineDeletedAt:
                     description: machineDeletedAt is when the API server accepted
@@ -1112,8 +1147,8 @@ spec:
                     description: nodeName is the name of the Machine's Node.
                     type: string
                   nodeUID:
-                    description: nodeUID is the UID of that Node. A later Node with
-                      the same name has another one.
+                    description: nodeUID is the UID of the Node, which distinguishes
+                      it from a later Node with the same name.
                     type: string
                   observedAt:
                     description: observedAt is when the controller observed the request
@@ -1131,18 +1166,17 @@ spec:
                     type: string
                   podsGoneAt:
                     description: |-
-                      podsGoneAt is when no pod of the Node was left in the API, or the controller stopped waiting for
-                      that.
+                      podsGoneAt is when the Node's last pod disappeared from the API, or when the controller stopped
+                      waiting for the pods.
                     format: date-time
                     type: string
                   reason:
-                    description: reason is the reason that the Node gave, cut to 256
-                      printable bytes.
+                    description: reason is the reason in the Node's request, truncated
+                      to 256 printable bytes.
                     type: string
                   releasedAt:
-                    description: |-
-                      releasedAt is when the machine was released to follow its schedule again. Until then it is held
-                      out.
+                    description: releasedAt is when the hold ended. While this field
+                      is unset, the machine is held out.
                     format: date-time
                     type: string
                   requestedAt:
@@ -1153,9 +1187,8 @@ spec:
                     type: string
                   returnsAt:
                     description: |-
-                      returnsAt is when the machine is released automatically, with afterReclaim: Return. It then
-                      joins its cluster when the schedule is open and the host does not refuse. Unset once the machine
-                      is released.
+                      returnsAt is when the hold ends if afterReclaim is Return. The machine then rejoins once the
+                      schedule is open and the host does not refuse. The field is cleared when the hold ends.
                     format: date-time
                     type: string
                   scheduleDisabledAt:
@@ -1166,8 +1199,8 @@ spec:
                     type: string
                   scheduleDisabledGeneration:
                     description: |-
-                      scheduleDisabledGeneration is metadata.generation after the controller disabled the schedule.
-                      It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
+                      scheduleDisabledGeneration is the value of metadata.generation after the controller disabled the
+                      schedule. It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
                     format: int64
                     type: integer
                 required:
@@ -1181,21 +1214,22 @@ spec:
                 properties:
                   alone:
                     description: |-
-                      alone is true if the cause seems to be this host, because other machines began to work while it
-                      failed. It then waits for its whole backoff. If false, the backoff ends early when another
-                      machine of the cluster begins to work.
+                      alone is true if the fault seems specific to this host, because other machines began to work
+                      while this one failed. The machine then waits for its whole backoff. If false, the backoff ends
+                      early when another machine of the cluster begins to work.
                     type: boolean
                   attempts:
-                    description: attempts is their number. The backoff between two
-                      joins grows with it.
+                    description: attempts is the number of Machines that have failed.
+                      The backoff between joins grows with it.
                     format: int32
                     type: integer
                   failedAt:
-                    description: failedAt is when its removal began.
+                    description: failedAt is when the removal of the last Machine
+                      began.
                     format: date-time
                     type: string
                   reason:
-                    description: 'reason is why the last one was removed: NodeNotReady,
+                    description: 'reason is why the last Machine was removed: NodeNotReady,
                       AgentNotArmed or AddressInUse.'
                     type: string
                 required:
@@ -1236,17 +1270,18 @@ spec:
                 - startedAt
                 type: object
               spotSchedule:
-                description: spotSchedule is the last answer of the object that spec.schedule
-                  refers to.
+                description: spotSchedule is the last known state of the schedule
+                  provider that spec.schedule refers to.
                 properties:
                   active:
-                    description: active is the last answer. It is unset until there
-                      is one.
+                    description: |-
+                      active is the last known state of the provider. It is unset until the provider is first
+                      resolved.
                     type: boolean
                   activeUntil:
                     description: |-
-                      activeUntil is when the last answer ends, if it is active and its end is known. Without a new
-                      answer, the schedule is closed from then on.
+                      activeUntil is when the provider's active period ends, if that is known. If the provider cannot
+                      be resolved at that time, the schedule closes.
                     format: date-time
                     type: string
                   lastTransitionTime:
@@ -1257,15 +1292,17 @@ spec:
                     description: message explains the reason.
                     type: string
                   providerGeneration:
-                    description: providerGeneration is the generation of the object
-                      that the answer is based on.
+                    description: providerGeneration is the generation of the provider
+                      that this state is based on.
                     format: int64
                     type: integer
                   reason:
-                    description: reason why there is no answer, or Resolved.
+                    description: reason explains why the provider cannot be resolved.
+                      Otherwise the value is Resolved.
                     type: string
                   resolved:
-                    description: resolved is true if the object gave an answer.
+                    description: resolved is true if the controller could determine
+                      whether the provider is active.
                     type: boolean
                 required:
                 - resolved
@@ -1300,8 +1337,8 @@ spec:
                     description: nodeName is the name of the Machine's Node.
                     type: string
                   nodeUID:
-                    description: nodeUID is the UID of that Node. A later Node with
-                      the same name has another one.
+                    description: nodeUID is the UID of the Node, which distinguishes
+                      it from a later Node with the same name.
                     type: string
                   observedAt:
                     description: observedAt is when the controller observed the request
@@ -1319,8 +1356,8 @@ spec:
                     type: string
                   podsGoneAt:
                     description: |-
-                      podsGoneAt is when no pod of the Node was left in the API, or the controller stopped waiting for
-                      that.
+                      podsGoneAt is when the Node's last pod disappeared from the API, or when the controller stopped
+                      waiting for the pods.
                     format: date-time
                     type: string
                 required:
@@ -1336,19 +1373,19 @@ spec:
                     format: int32
                     type: integer
                   nextAt:
-                    description: nextAt is when the next packets are sent or, with
-                      refused, when the refusal ends.
+                    description: nextAt is when the next packets are sent. If refused
+                      is true, it is when waking resumes.
                     format: date-time
                     type: string
                   refused:
                     description: |-
-                      refused is true if the host is not woken because it has refused to join: until nextAt or, without
-                      that, until it has joined again or `kubectl fivespot return` resumes the waking.
+                      refused is true while waking is paused because the host refused to join. The pause ends at
+                      nextAt. If nextAt is unset, the pause ends at the next join, or with `kubectl fivespot return`.
                     type: boolean
                   woken:
                     description: |-
-                      woken counts how often the host has answered after an attempt. Each time doubles the delay after
-                      it is switched off again.
+                      woken counts how often the host has been woken successfully. Each success doubles the delay
+                      before the next attempt if the host is switched off again.
                     format: int32
                     type: integer
                 type: object
@@ -1422,10 +1459,10 @@ spec:
               afterReclaim:
                 default: Return
                 description: |-
-                  afterReclaim decides how long the machine is held out of the cluster after an emergency removal.
-                  Return: for spec.returnAfter, or until the annotation 5spot.finos.org/release is set. Hold:
-                  until that annotation is set. DisableSchedule: spec.schedule.enabled, or spec.enabled if the
-                  schedule is a reference, is set to false, and the machine is held out until it is true again.
+                  afterReclaim selects how long the machine stays out of the cluster after a reclaim. Return waits
+                  for spec.returnAfter. Hold waits indefinitely. The annotation 5spot.finos.org/release ends
+                  either wait. DisableSchedule sets spec.schedule.enabled to false (spec.enabled if the schedule
+                  is a reference), and waits until a user sets that field to true.
                 enum:
                 - Return
                 - Hold
@@ -1436,7 +1473,8 @@ spec:
                   for example a K0sWorkerConfig.
                 properties:
                   apiVersion:
-                    description: apiVersion of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
+                    description: apiVersion is the API version of the object, for
+                      example bootstrap.cluster.x-k8s.io/v1beta1.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
@@ -1445,7 +1483,7 @@ spec:
                         infrastructure.cluster.x-k8s.io/v1beta1'
                       rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
                   kind:
-                    description: kind of the object, for example K0sWorkerConfig.
+                    description: kind is the kind of the object, for example K0sWorkerConfig.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1453,13 +1491,14 @@ spec:
                     - message: 'kind: CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   metadata:
-                    description: metadata has labels and annotations for the object.
+                    description: metadata sets labels and annotations on the object.
                       A change applies to the next Machine.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: annotations of the object.
+                        description: annotations are the annotations to set on the
+                          object.
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -1471,7 +1510,7 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: labels of the object.
+                        description: labels are the labels to set on the object.
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -1482,8 +1521,9 @@ spec:
                             !k.startsWith('5spot.finos.org/'))
                     type: object
                   spec:
-                    description: spec of the object. The provider's own schema validates
-                      it; an unknown field is an error.
+                    description: |-
+                      spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
+                      error.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -1493,8 +1533,8 @@ spec:
                 type: object
               clusterName:
                 description: |-
-                  clusterName is the Cluster API Cluster that the machine joins. It is in the same namespace, and
-                  so is its kubeconfig Secret, <clusterName>-kubeconfig. It cannot be changed.
+                  clusterName is the name of the Cluster API Cluster that the machine joins. The Cluster and its
+                  Secret <clusterName>-kubeconfig must be in the same namespace. The field is immutable.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -1507,15 +1547,15 @@ spec:
                   rule: self == oldSelf
               enabled:
                 description: |-
-                  enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
-                  true. spec.schedule.enabled has the same effect. Default: true.
+                  enabled controls whether the machine may be lent. If false, the machine is drained, removed and
+                  kept out of the cluster. spec.schedule.enabled has the same effect. Default: true.
                 type: boolean
               gracefulShutdownTimeout:
                 default: 5m
                 description: |-
-                  gracefulShutdownTimeout is the time between the end of the schedule and the start of the drain:
-                  a whole number with unit s, m or h, at most 24h. If the schedule begins again before it is over,
-                  the machine stays in the cluster. Emergency removals ignore it.
+                  gracefulShutdownTimeout is the time between the end of the schedule and the start of the drain,
+                  for example 90s, 5m or 1h (at most 24h). If the schedule reopens during this time, the machine
+                  stays in the cluster. Emergency removals do not wait.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
@@ -1524,24 +1564,37 @@ spec:
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               hostIsolation:
                 description: |-
-                  hostIsolation is what the cluster cannot reach on the host. Mounts (default): it has a mount
-                  namespace of its own, if the host supports that. Files: it also sees no home directories,
-                  sessions and removable disks, and leaves half of the free disk space. Full: the host's pods
-                  also do not reach its VPN, containers, virtual machines and servers. That holds only for pods on
-                  kube-router's bridge, and pods of other hosts still reach a server that listens on the LAN.
-                  None: it shares the mounts of the host. A host that cannot provide Files or Full refuses to
-                  join. It applies from the next join of a host that k0smotron reaches over SSH.
+                  hostIsolation selects how far the cluster is isolated from the host. With None, the cluster
+                  shares the host's mounts. Mounts gives the cluster its own mount namespace, if the host supports
+                  that. Files also hides home directories, sessions and removable disks, and keeps half of the
+                  free disk space for the owner. Full also blocks traffic from the host's pods to the owner's VPN,
+                  containers, VMs and servers. That firewall covers only pods on kube-router's bridge, and pods on
+                  other hosts can still reach a server that listens on the LAN. A host that cannot provide Files
+                  or Full refuses to join. A change applies from the next join, and only to hosts that k0smotron
+                  provisions over SSH. Default: Mounts.
                 enum:
                 - None
                 - Mounts
                 - Files
                 - Full
                 type: string
+              hostNetworking:
+                description: |-
+                  hostNetworking selects the Node's network. With Shared, the Node uses the host's interfaces and
+                  IP address. With Dedicated, the Node gets a network namespace with a macvlan interface and an IP
+                  address from DHCP, and the host does not join without them. Dedicated requires a K0sWorkerConfig
+                  and a RemoteMachine without a pool or provisionJob. A change applies from the next join.
+                  Default: Shared.
+                enum:
+                - Shared
+                - Dedicated
+                type: string
               hostPriority:
                 description: |-
-                  hostPriority is the priority of pods, kubelet and containerd for the host's processors and disks.
-                  Idle (default): they get only what the owner leaves unused. Normal: they compete with the owner's
-                  programs. It applies from the next join of a host that k0smotron reaches over SSH.
+                  hostPriority is the CPU and disk priority of pods, the kubelet and containerd. With Idle, they
+                  get only what the owner leaves unused. With Normal, they compete with the owner's programs. A
+                  change applies from the next join, and only to hosts that k0smotron provisions over SSH.
+                  Default: Idle.
                 enum:
                 - Idle
                 - Normal
@@ -1551,7 +1604,8 @@ spec:
                   object, for example a RemoteMachine.
                 properties:
                   apiVersion:
-                    description: apiVersion of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
+                    description: apiVersion is the API version of the object, for
+                      example bootstrap.cluster.x-k8s.io/v1beta1.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
@@ -1560,7 +1614,7 @@ spec:
                         infrastructure.cluster.x-k8s.io/v1beta1'
                       rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
                   kind:
-                    description: kind of the object, for example K0sWorkerConfig.
+                    description: kind is the kind of the object, for example K0sWorkerConfig.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1568,13 +1622,14 @@ spec:
                     - message: 'kind: CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   metadata:
-                    description: metadata has labels and annotations for the object.
+                    description: metadata sets labels and annotations on the object.
                       A change applies to the next Machine.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: annotations of the object.
+                        description: annotations are the annotations to set on the
+                          object.
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -1586,7 +1641,7 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: labels of the object.
+                        description: labels are the labels to set on the object.
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -1597,8 +1652,9 @@ spec:
                             !k.startsWith('5spot.finos.org/'))
                     type: object
                   spec:
-                    description: spec of the object. The provider's own schema validates
-                      it; an unknown field is an error.
+                    description: |-
+                      spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
+                      error.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -1608,25 +1664,25 @@ spec:
                 type: object
               kata:
                 description: |-
-                  kata is kept for the earlier version in Rust. The controller does not act on it, and the
-                  condition NotActedUpon reports that.
+                  kata exists only for compatibility with the Rust version. The controller ignores the field, and
+                  reports that in the condition NotActedUpon.
                 properties:
                   key:
-                    description: key of the object's data.
+                    description: key is the key in the object's data.
                     maxLength: 253
                     type: string
                   kind:
-                    description: kind is ConfigMap or Secret.
+                    description: 'kind is the kind of the object: ConfigMap or Secret.'
                     enum:
                     - ConfigMap
                     - Secret
                     type: string
                   name:
-                    description: name of the object.
+                    description: name is the name of the object.
                     maxLength: 253
                     type: string
                   namespace:
-                    description: namespace of the object.
+                    description: namespace is the namespace of the object.
                     maxLength: 63
                     type: string
                   restartService:
@@ -1661,16 +1717,17 @@ spec:
               killSwitch:
                 default: false
                 description: |-
-                  killSwitch set to true removes the machine at once, without drain, and keeps it out of the
-                  cluster until it is false.
+                  killSwitch removes the machine immediately, without a drain, when set to true. The machine stays
+                  out of the cluster until the field is false again.
                 type: boolean
               kubeconfigSecretRef:
                 description: |-
-                  kubeconfigSecretRef is the Secret with the kubeconfig that the controller uses for this machine's
-                  Node. It never falls back to another one. Default: key value of <clusterName>-kubeconfig.
+                  kubeconfigSecretRef selects the kubeconfig with which the controller manages this machine's
+                  Node. If that kubeconfig fails, the controller does not try another. If unset, the controller
+                  reads the key "value" of the Secret <clusterName>-kubeconfig.
                 properties:
                   key:
-                    description: 'key of the Secret''s data. Default: value.'
+                    description: 'key is the key in the Secret''s data. Default: value.'
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -1679,7 +1736,7 @@ spec:
                         ''_'' and ''.'', for example value'
                       rule: self.matches('^[A-Za-z0-9._-]+$')
                   name:
-                    description: name of the Secret.
+                    description: name is the name of the Secret.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -1692,9 +1749,10 @@ spec:
                 type: object
               lendWhileLocked:
                 description: |-
-                  lendWhileLocked lets the host join although programs of killIfCommands run, while all its local
-                  sessions are locked and their user is not logged in remotely. Unlocking or logging in while
-                  such a program runs reclaims the machine, and so does a new start of one. Default: false.
+                  lendWhileLocked lets the host join while its screen is locked, even if a program in
+                  killIfCommands is running. All local sessions must be locked, and their user must not be logged
+                  in remotely. Unlocking or logging in while such a program runs reclaims the machine, and so does
+                  starting a listed program. Default: false.
                 type: boolean
               machineTemplate:
                 description: machineTemplate adds labels, annotations and a version
@@ -1703,7 +1761,7 @@ spec:
                   annotations:
                     additionalProperties:
                       type: string
-                    description: annotations of the Machine.
+                    description: annotations are the annotations to set on the Machine.
                     maxProperties: 64
                     type: object
                     x-kubernetes-validations:
@@ -1720,8 +1778,8 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      labels of the Machine. Cluster API copies those with the prefixes node-role.kubernetes.io and
-                      node.cluster.x-k8s.io to the Node.
+                      labels are the labels to set on the Machine. Cluster API copies labels with the prefixes
+                      node-role.kubernetes.io and node.cluster.x-k8s.io to the Node.
                     maxProperties: 64
                     type: object
                     x-kubernetes-validations:
@@ -1746,9 +1804,10 @@ spec:
                 type: object
               memoryReserve:
                 description: |-
-                  memoryReserve is the part of the host's memory that pods cannot use: a size such as 8Gi, or a
-                  percentage; 0% reserves nothing. Default: 25%, but at least 4Gi and at most 75%, and more if more
-                  is in use at the join. It applies from the next join of a host that k0smotron reaches over SSH.
+                  memoryReserve is the memory that pods cannot use, as a size (8Gi) or a percentage of the host's
+                  memory (50%). 0% reserves nothing. If unset, the reserve is 25%, but at least 4Gi and at most
+                  75%, and is raised if more memory is in use when the host joins. A change applies from the next
+                  join, and only to hosts that k0smotron provisions over SSH.
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
@@ -1758,10 +1817,10 @@ spec:
               nodeDrainTimeout:
                 default: 5m
                 description: |-
-                  nodeDrainTimeout is the maximum duration of the drain at the end of the schedule: a whole number
-                  with unit s, m or h, at most 24h. After it, the machine is removed together with the remaining
-                  pods, even if a PodDisruptionBudget protects them. 0s means no limit, except ten minutes while
-                  the child cluster is unreachable. Emergency removals ignore it.
+                  nodeDrainTimeout limits the drain at the end of the schedule, for example to 10m (at most 24h).
+                  After the timeout, the remaining pods are deleted even if a PodDisruptionBudget protects them.
+                  With 0s the drain has no limit, but the controller waits at most ten minutes for an unreachable
+                  child cluster. Emergency removals do not drain.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
@@ -1769,21 +1828,23 @@ spec:
                     24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               nodeTaints:
-                description: nodeTaints are applied to the Node at its registration,
-                  or else when it is Ready.
+                description: |-
+                  nodeTaints are the taints that the controller keeps on the Node. Where possible, the Node
+                  registers with these taints. Otherwise they are added once the Node is Ready.
                 items:
                   description: NodeTaint is a taint that the controller keeps on the
                     Node.
                   properties:
                     effect:
-                      description: effect of the taint.
+                      description: effect is the effect of the taint on pods that
+                        do not tolerate it.
                       enum:
                       - NoSchedule
                       - PreferNoSchedule
                       - NoExecute
                       type: string
                     key:
-                      description: key of the taint.
+                      description: key is the key of the taint, for example example.org/workload.
                       maxLength: 317
                       minLength: 1
                       type: string
@@ -1798,7 +1859,7 @@ spec:
                           are reserved; use your own, for example workload'
                         rule: '!self.matches(''^(5spot\\.finos\\.org|kubernetes\\.io|node\\.kubernetes\\.io|node-role\\.kubernetes\\.io)/'')'
                     value:
-                      description: value of the taint.
+                      description: value is the value of the taint.
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
@@ -1819,19 +1880,19 @@ spec:
               priority:
                 default: 50
                 description: |-
-                  priority decides which machine is handled first when several are due at the same time: the one
-                  with the highest value, from 0 to 255. Default: 50.
+                  priority orders machines that are due to join at the same time. The machine with the highest
+                  value, from 0 to 255, goes first. Default: 50.
                 format: int32
                 maximum: 255
                 minimum: 0
                 type: integer
               returnAfter:
                 description: |-
-                  returnAfter is how long the machine is held out with afterReclaim: Return: a whole number with
-                  unit s, m, h or d, at most 7d. Default: 12h. After that the machine joins when its schedule is
-                  open and none of the programs in killIfCommands runs on the host. If its Machine is created
-                  within an hour, and it is reclaimed again within an hour of joining, it is held out twice as
-                  long as the last time, at least 10 minutes and at most 7 days.
+                  returnAfter is how long a reclaimed machine stays out if afterReclaim is Return, for example
+                  30m, 12h or 2d (at most 7d). The machine then rejoins once its schedule is open and no listed
+                  program is running. A repeated reclaim doubles the previous hold, to between 10 minutes and 7
+                  days. A reclaim counts as repeated if the Machine was created within an hour after the previous
+                  hold ended, and joined less than an hour ago. Default: 12h.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
@@ -1845,7 +1906,7 @@ spec:
                 properties:
                   apiVersion:
                     description: |-
-                      apiVersion of the object that spec.schedule refers to, for example
+                      apiVersion is the API version of the schedule provider, for example
                       spotschedules.5spot.finos.org/v1alpha1.
                     maxLength: 253
                     minLength: 1
@@ -1856,8 +1917,8 @@ spec:
                       rule: self.matches('^spotschedules[.]5spot[.]finos[.]org/[A-Za-z0-9][A-Za-z0-9.-]*$')
                   cron:
                     description: |-
-                      cron is a cron expression with five fields; the machine is active in every minute that matches.
-                      Excludes daysOfWeek, hoursOfDay and windows.
+                      cron is a cron expression with five fields. The schedule is open during every minute that
+                      matches. This field cannot be combined with daysOfWeek, hoursOfDay or windows.
                     maxLength: 256
                     type: string
                     x-kubernetes-validations:
@@ -1867,8 +1928,9 @@ spec:
                       rule: self.matches('^[ \\t]*[0-9A-Za-z*,/?-]+([ \\t]+[0-9A-Za-z*,/?-]+){4}[
                         \\t]*$')
                   daysOfWeek:
-                    description: daysOfWeek lists days (mon), ranges (mon-fri, fri-mon
-                      wraps), or both separated by commas.
+                    description: |-
+                      daysOfWeek lists the days on which the schedule is open. An item is a day (mon), a range
+                      (mon-fri), or several of these separated by commas. A range can wrap around (fri-mon).
                     items:
                       maxLength: 64
                       type: string
@@ -1884,14 +1946,15 @@ spec:
                   enabled:
                     default: true
                     description: |-
-                      enabled set to false drains and removes the machine, and keeps it out of the cluster until it is
-                      true.
+                      enabled controls whether the schedule is in effect. If false, the machine is drained, removed
+                      and kept out of the cluster.
                     type: boolean
                   except:
                     description: |-
-                      except lists dates on which the machine is not active, from midnight to midnight in timezone:
-                      one date (2026-12-24), or the first and the last of several (2026-12-24/2027-01-02).
-                      2026-12-24T00:00:00Z, which kustomize makes of a date without quotes, is the same date.
+                      except lists dates on which the schedule stays closed, from midnight to midnight in the
+                      schedule's time zone. An item is a date (2026-12-24) or an inclusive range
+                      (2026-12-24/2027-01-02). Kustomize turns an unquoted date into 2026-12-24T00:00:00Z, which is
+                      accepted as the same date.
                     items:
                       maxLength: 21
                       type: string
@@ -1908,8 +1971,9 @@ spec:
                     x-kubernetes-list-type: set
                   hoursOfDay:
                     description: |-
-                      hoursOfDay lists hours (9), ranges (9-17 ends at 18:00, 22-6 wraps), or both separated by
-                      commas.
+                      hoursOfDay lists the hours in which the schedule is open. An item is an hour (9), a range
+                      (9-17), or several of these separated by commas. A range includes its last hour, so 9-17 ends at
+                      18:00, and can wrap around midnight (22-6).
                     items:
                       maxLength: 96
                       type: string
@@ -1922,7 +1986,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   kind:
-                    description: kind of that object, for example TimeBasedSpotSchedule.
+                    description: kind is the kind of the schedule provider, for example
+                      TimeBasedSpotSchedule.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1930,7 +1995,8 @@ spec:
                     - message: 'spec.schedule.kind: CamelCase, for example TimeBasedSpotSchedule'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   name:
-                    description: name of that object, in the namespace of the ScheduledMachine.
+                    description: name is the name of the schedule provider, in the
+                      namespace of the ScheduledMachine.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -1940,29 +2006,31 @@ spec:
                       rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                   openUntil:
                     description: |-
-                      openUntil opens the schedule once, from now until this time, for example 2026-12-24T18:00:00Z.
-                      except, enabled, spec.killSwitch and the hold after a reclaim take precedence.
+                      openUntil opens the schedule once, from now until this time, for example 2026-12-24T18:00:00Z. A
+                      date in except, a disabled schedule, the kill switch and the hold after a reclaim still keep the
+                      machine out.
                     format: date-time
                     pattern: ^2[0-9]{3}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])$
                     type: string
                   timezone:
                     default: UTC
                     description: |-
-                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin.
-                      A referenced TimeBasedSpotSchedule or CapitalMarketsSchedule has its own.
+                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. For a
+                      referenced TimeBasedSpotSchedule or CapitalMarketsSchedule, set the time zone in that object.
                     maxLength: 64
                     minLength: 1
                     type: string
                   windows:
                     description: |-
-                      windows lists several pairs of daysOfWeek and hoursOfDay; the machine is active in each of them.
-                      Excludes daysOfWeek, hoursOfDay and cron.
+                      windows lists several pairs of daysOfWeek and hoursOfDay. The schedule is open during each
+                      window. This field cannot be combined with daysOfWeek, hoursOfDay or cron.
                     items:
-                      description: Window is a pair of days and hours. The machine
-                        is active in the listed hours of the listed days.
+                      description: Window is a pair of days and hours. The schedule
+                        is open in the listed hours of the listed days.
                       properties:
                         daysOfWeek:
-                          description: daysOfWeek is as in spec.schedule.
+                          description: daysOfWeek lists the window's days, in the
+                            format of spec.schedule.daysOfWeek.
                           items:
                             maxLength: 64
                             type: string
@@ -1977,7 +2045,8 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         hoursOfDay:
-                          description: hoursOfDay is as in spec.schedule.
+                          description: hoursOfDay lists the window's hours, in the
+                            format of spec.schedule.hoursOfDay.
                           items:
                             maxLength: 96
                             type: string
@@ -2033,9 +2102,10 @@ spec:
                     && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)
               wakeOnLAN:
                 description: |-
-                  wakeOnLAN has the controller wake a host that is due and does not answer over SSH. A host that
-                  is held out or disabled is not woken. One that refuses to join after it was woken is left off for
-                  12 hours, and one that refuses because of /etc/5spot/keep until it has joined again.
+                  wakeOnLAN enables Wake-on-LAN for a host that should be lent but does not answer over SSH. A
+                  host that is held out or disabled is never woken. A host that refuses to join after being woken
+                  is not woken again for 12 hours. If the host refuses because of /etc/5spot/keep, waking is
+                  suspended until its next join or `kubectl fivespot return`.
                 properties:
                   address:
                     description: |-
@@ -2051,8 +2121,8 @@ spec:
                       rule: self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$')
                         && !self.startsWith('169.254.')
                   macAddress:
-                    description: macAddress is that of the host's wired network card,
-                      for example 3c:52:82:0a:1b:2c.
+                    description: macAddress is the MAC address of the host's wired
+                      network card, for example 3c:52:82:0a:1b:2c.
                     maxLength: 17
                     type: string
                     x-kubernetes-validations:
@@ -2088,21 +2158,22 @@ spec:
             properties:
               appliedNodeTaints:
                 description: |-
-                  appliedNodeTaints are the taints that the controller owns on the Node. It lists a taint here
-                  before it applies it, and never removes a taint that is not listed.
+                  appliedNodeTaints are the taints that the controller owns on the Node. The controller records
+                  each taint here before applying it, and never removes a taint that is not listed.
                 items:
                   description: NodeTaint is a taint that the controller keeps on the
                     Node.
                   properties:
                     effect:
-                      description: effect of the taint.
+                      description: effect is the effect of the taint on pods that
+                        do not tolerate it.
                       enum:
                       - NoSchedule
                       - PreferNoSchedule
                       - NoExecute
                       type: string
                     key:
-                      description: key of the taint.
+                      description: key is the key of the taint, for example example.org/workload.
                       maxLength: 317
                       minLength: 1
                       type: string
@@ -2117,7 +2188,7 @@ spec:
                           are reserved; use your own, for example workload'
                         rule: '!self.matches(''^(5spot\\.finos\\.org|kubernetes\\.io|node\\.kubernetes\\.io|node-role\\.kubernetes\\.io)/'')'
                     value:
-                      description: value of the taint.
+                      description: value is the value of the taint.
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
@@ -2284,7 +2355,7 @@ spec:
                 x-kubernetes-map-type: atomic
               lastHost:
                 description: |-
-                  lastHost identifies the host of a Node that has another name than the ScheduledMachine. If the
+                  lastHost identifies the host if its Node is named differently from the ScheduledMachine. If the
                   host registers that Node without a Machine, the controller removes the Node.
                 properties:
                   machineID:
@@ -2362,19 +2433,19 @@ spec:
                 properties:
                   apiVersion:
                     default: v1
-                    description: apiVersion is always v1. The earlier version in Rust
-                      cannot read a reference without it.
+                    description: apiVersion is the API version of a Node, always v1.
+                      The Rust version requires this field.
                     type: string
                   kind:
                     default: Node
-                    description: kind is always Node.
+                    description: kind is the kind of the object, always Node.
                     type: string
                   name:
-                    description: name of the Node.
+                    description: name is the name of the Node.
                     type: string
                   uid:
-                    description: uid of the Node. A later Node with the same name
-                      has another one.
+                    description: uid is the UID of the Node, which distinguishes it
+                      from a later Node with the same name.
                     type: string
                 required:
                 - name
@@ -2427,8 +2498,9 @@ spec:
                     format: date-time
                     type: string
                   id:
-                    description: id identifies this removal. It is the value to give
-                      the release annotation.
+                    description: |-
+                      id identifies this removal. To end the hold, set the annotation 5spot.finos.org/release to this
+                      value.
                     type: string
                   machineDeletedAt:
                     description: machineDeletedAt is when the API server accepted
@@ -2453,8 +2525,8 @@ spec:
                     description: nodeName is the name of the Machine's Node.
                     type: string
                   nodeUID:
-                    description: nodeUID is the UID of that Node. A later Node with
-                      the same name has another one.
+                    description: nodeUID is the UID of the Node, which distinguishes
+                      it from a later Node with the same name.
                     type: string
                   observedAt:
                     description: observedAt is when the controller observed the request
@@ -2472,18 +2544,17 @@ spec:
                     type: string
                   podsGoneAt:
                     description: |-
-                      podsGoneAt is when no pod of the Node was left in the API, or the controller stopped waiting for
-                      that.
+                      podsGoneAt is when the Node's last pod disappeared from the API, or when the controller stopped
+                      waiting for the pods.
                     format: date-time
                     type: string
                   reason:
-                    description: reason is the reason that the Node gave, cut to 256
-                      printable bytes.
+                    description: reason is the reason in the Node's request, truncated
+                      to 256 printable bytes.
                     type: string
                   releasedAt:
-                    description: |-
-                      releasedAt is when the machine was released to follow its schedule again. Until then it is held
-                      out.
+                    description: releasedAt is when the hold ended. While this field
+                      is unset, the machine is held out.
                     format: date-time
                     type: string
                   requestedAt:
@@ -2494,9 +2565,8 @@ spec:
                     type: string
                   returnsAt:
                     description: |-
-                      returnsAt is when the machine is released automatically, with afterReclaim: Return. It then
-                      joins its cluster when the schedule is open and the host does not refuse. Unset once the machine
-                      is released.
+                      returnsAt is when the hold ends if afterReclaim is Return. The machine then rejoins once the
+                      schedule is open and the host does not refuse. The field is cleared when the hold ends.
                     format: date-time
                     type: string
                   scheduleDisabledAt:
@@ -2507,8 +2577,8 @@ spec:
                     type: string
                   scheduleDisabledGeneration:
                     description: |-
-                      scheduleDisabledGeneration is metadata.generation after the controller disabled the schedule.
-                      It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
+                      scheduleDisabledGeneration is the value of metadata.generation after the controller disabled the
+                      schedule. It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
                     format: int64
                     type: integer
                 required:
@@ -2522,21 +2592,22 @@ spec:
                 properties:
                   alone:
                     description: |-
-                      alone is true if the cause seems to be this host, because other machines began to work while it
-                      failed. It then waits for its whole backoff. If false, the backoff ends early when another
-                      machine of the cluster begins to work.
+                      alone is true if the fault seems specific to this host, because other machines began to work
+                      while this one failed. The machine then waits for its whole backoff. If false, the backoff ends
+                      early when another machine of the cluster begins to work.
                     type: boolean
                   attempts:
-                    description: attempts is their number. The backoff between two
-                      joins grows with it.
+                    description: attempts is the number of Machines that have failed.
+                      The backoff between joins grows with it.
                     format: int32
                     type: integer
                   failedAt:
-                    description: failedAt is when its removal began.
+                    description: failedAt is when the removal of the last Machine
+                      began.
                     format: date-time
                     type: string
                   reason:
-                    description: 'reason is why the last one was removed: NodeNotReady,
+                    description: 'reason is why the last Machine was removed: NodeNotReady,
                       AgentNotArmed or AddressInUse.'
                     type: string
                 required:
@@ -2577,17 +2648,18 @@ spec:
                 - startedAt
                 type: object
               spotSchedule:
-                description: spotSchedule is the last answer of the object that spec.schedule
-                  refers to.
+                description: spotSchedule is the last known state of the schedule
+                  provider that spec.schedule refers to.
                 properties:
                   active:
-                    description: active is the last answer. It is unset until there
-                      is one.
+                    description: |-
+                      active is the last known state of the provider. It is unset until the provider is first
+                      resolved.
                     type: boolean
                   activeUntil:
                     description: |-
-                      activeUntil is when the last answer ends, if it is active and its end is known. Without a new
-                      answer, the schedule is closed from then on.
+                      activeUntil is when the provider's active period ends, if that is known. If the provider cannot
+                      be resolved at that time, the schedule closes.
                     format: date-time
                     type: string
                   lastTransitionTime:
@@ -2598,15 +2670,17 @@ spec:
                     description: message explains the reason.
                     type: string
                   providerGeneration:
-                    description: providerGeneration is the generation of the object
-                      that the answer is based on.
+                    description: providerGeneration is the generation of the provider
+                      that this state is based on.
                     format: int64
                     type: integer
                   reason:
-                    description: reason why there is no answer, or Resolved.
+                    description: reason explains why the provider cannot be resolved.
+                      Otherwise the value is Resolved.
                     type: string
                   resolved:
-                    description: resolved is true if the object gave an answer.
+                    description: resolved is true if the controller could determine
+                      whether the provider is active.
                     type: boolean
                 required:
                 - resolved
@@ -2641,8 +2715,8 @@ spec:
                     description: nodeName is the name of the Machine's Node.
                     type: string
                   nodeUID:
-                    description: nodeUID is the UID of that Node. A later Node with
-                      the same name has another one.
+                    description: nodeUID is the UID of the Node, which distinguishes
+                      it from a later Node with the same name.
                     type: string
                   observedAt:
                     description: observedAt is when the controller observed the request
@@ -2660,8 +2734,8 @@ spec:
                     type: string
                   podsGoneAt:
                     description: |-
-                      podsGoneAt is when no pod of the Node was left in the API, or the controller stopped waiting for
-                      that.
+                      podsGoneAt is when the Node's last pod disappeared from the API, or when the controller stopped
+                      waiting for the pods.
                     format: date-time
                     type: string
                 required:
@@ -2677,19 +2751,19 @@ spec:
                     format: int32
                     type: integer
                   nextAt:
-                    description: nextAt is when the next packets are sent or, with
-                      refused, when the refusal ends.
+                    description: nextAt is when the next packets are sent. If refused
+                      is true, it is when waking resumes.
                     format: date-time
                     type: string
                   refused:
                     description: |-
-                      refused is true if the host is not woken because it has refused to join: until nextAt or, without
-                      that, until it has joined again or `kubectl fivespot return` resumes the waking.
+                      refused is true while waking is paused because the host refused to join. The pause ends at
+                      nextAt. If nextAt is unset, the pause ends at the next join, or with `kubectl fivespot return`.
                     type: boolean
                   woken:
                     description: |-
-                      woken counts how often the host has answered after an attempt. Each time doubles the delay after
-                      it is switched off again.
+                      woken counts how often the host has been woken successfully. Each success doubles the delay
+                      before the next attempt if the host is switched off again.
                     format: int32
                     type: integer
                 type: object

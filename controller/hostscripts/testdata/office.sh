@@ -35,7 +35,7 @@ dhcp() {
 # try prints the exit status and the last message of the join's command.
 try() {
   status=0
-  sh "$record/start.sh" address "$root" 2>/run/log || status=$?
+  sh "$record/start.sh" address "$root" >&2 2>/run/log || status=$?
   echo "$status $(tail -n 1 /run/log)"
 }
 
