@@ -317,9 +317,10 @@ spec:
                 type: object
               killIfCommands:
                 description: |-
-                  killIfCommands lists programs whose start on the host removes the machine from the cluster at
-                  once. Each entry is compared with the command name of a process and searched for in its
-                  arguments. If the list is empty, no agent is installed and requests from the Node are ignored.
+                  killIfCommands lists the programs that reclaim the machine. When one starts on the host, the pods
+                  are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
+                  name or any part of the arguments. An entry of the form comm:NAME, such as comm:code, matches the
+                  command name only. If the list is empty, no agent is installed and reclaim requests are ignored.
                 items:
                   maxLength: 256
                   minLength: 1
@@ -1695,9 +1696,10 @@ spec:
                 type: object
               killIfCommands:
                 description: |-
-                  killIfCommands lists programs whose start on the host removes the machine from the cluster at
-                  once. Each entry is compared with the command name of a process and searched for in its
-                  arguments. If the list is empty, no agent is installed and requests from the Node are ignored.
+                  killIfCommands lists the programs that reclaim the machine. When one starts on the host, the pods
+                  are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
+                  name or any part of the arguments. An entry of the form comm:NAME, such as comm:code, matches the
+                  command name only. If the list is empty, no agent is installed and reclaim requests are ignored.
                 items:
                   maxLength: 256
                   minLength: 1
