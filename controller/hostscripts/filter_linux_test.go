@@ -61,7 +61,7 @@ const (
 -A ufw-input -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
 -A ufw-input -p tcp --dport 22 -m recent --update --seconds 30 --hitcount 6 -j REJECT
 -A ufw-input -p tcp -m multiport --dports 179,10250 -m comment --comment "incompatible }" -j ACCEPT -c 5 300
--A ufw-input -m addrtype --dst-type BROADCAST -m limit --limit 3/min -j LOG --log-prefix "[UFW BLOCK] "
+-A ufw-input -m addrtype --dst-type LOCAL -m limit --limit 3/min -j LOG --log-prefix "[UFW BLOCK] "
 COMMIT
 RULES
 done

@@ -9,7 +9,7 @@ here=${0%/*} root=${2-}
 . "$here/files.sh"
 . "$here/network.sh"
 . "$here/units.sh"
-isolation=$(recorded isolation) mounts=$(recorded mounts) api=$(recorded api)
+machine=$(recorded machine) isolation=$(recorded isolation) mounts=$(recorded mounts) api=$(recorded api)
 networks=$record/private/etc/cni/net.d
 read_unit
 

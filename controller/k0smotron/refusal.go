@@ -57,7 +57,7 @@ func refusals() map[JoinRefusalReason]refusal {
 		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "kube-router would change the host's firewall, which has nftables rules that iptables cannot save and restore. " +
 			"Move those rules to another table, or set spec.hostNetworking to Dedicated" + seeJournal},
 		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router would change its firewall. " +
-			"Install iptables and nftables on the host, or set spec.hostNetworking to Dedicated" + seeJournal},
+			"Install the missing program on the host, or set spec.hostNetworking to Dedicated" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port. " +
 			"Stop that program, or set --port in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +

@@ -49,7 +49,7 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope) (wait, erro
 		return result, nil // the host was switched off before it joined
 	}
 	if reason, refused := k0smotron.JoinRefusal(s.joinFailure()); refused {
-		result.reason, result.message, result.explained = v1alpha1.ReasonHostRefuses, reason.Message(), !reason.NeedsPerson()
+		result.reason, result.message, result.explained = v1alpha1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, reason), !reason.NeedsPerson()
 	}
 	return result, r.retryJoin(ctx, s, s.infrastructure)
 }
