@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -32,8 +31,8 @@ func offices() []office {
 	}
 }
 
-// wholeNight returns the table of the offices, without the optional fields and with them.
-func wholeNight(t *testing.T, machines int) string {
+// wholeNight simulates each office, without the optional fields and with them.
+func wholeNight(t *testing.T, machines int) nightResult {
 	all, fields := offices(), []options{{}, {wake: true}, {wake: true, whileLocked: true}}
 	reports := make([]report, len(all)*len(fields))
 	t.Run("offices", func(t *testing.T) {
@@ -46,29 +45,34 @@ func wholeNight(t *testing.T, machines int) string {
 			})
 		}
 	})
-	var b strings.Builder
-	fmt.Fprintf(&b, `## The whole night
-The first figure is the share of **all** hours with the schedule open and the owner away in which a
-machine was lent. The second is the hours a week in which a host was on only because of 5-Spot. In
-brackets is the harm in minutes. %d workstations, four weeks. Except in the office with laptops, waking
-never fails and the agent keeps every lent host awake, so those shares are upper bounds.
-
-| office | as installed | with `+"`wakeOnLAN` | and `lendWhileLocked`"+` |
-|---|---|---|---|
-`, machines)
+	result := nightResult{Machines: machines}
 	for i, office := range all {
 		row := reports[i*len(fields):][:len(fields)]
-		fmt.Fprintf(&b, "| %s |", office.title)
+		result.add(office.title, row)
 		for _, r := range row {
-			fmt.Fprintf(&b, " %.1f %%, %.0f h (%.1f) |", r.share(), r.weekly(r.Awake), r.Harm.Minutes())
 			assert.Empty(t, r.Out, office.title)
 		}
-		b.WriteString("\n")
 		for n, least := range office.reaches {
 			assert.GreaterOrEqual(t, row[n+1].share(), least, office.title)
 		}
 	}
-	return b.String() + `
-The rest includes the hold after a reclaim, and the [delay](../guides/night.md#when-a-host-is-woken) before a host is woken.
-`
+	return result
+}
+
+type nightResult struct {
+	Machines int
+	// ByDefault and WithBoth are each office's share of hours lent, without and with the two fields.
+	ByDefault, WithBoth []float64
+	Rows                string
+}
+
+// add adds an office, with one report for each of the three settings.
+func (n *nightResult) add(title string, reports []report) {
+	n.ByDefault = append(n.ByDefault, reports[0].share())
+	n.WithBoth = append(n.WithBoth, reports[2].share())
+	for i, settings := range []string{"default", "`wakeOnLAN`", "`wakeOnLAN`, `lendWhileLocked`"} {
+		r := reports[i]
+		n.Rows += fmt.Sprintf("| %s | %s | %.1f %% | %.0f | %.1f |\n", title, settings, r.share(), r.weekly(r.Awake), r.Harm.Minutes())
+		title = ""
+	}
 }

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"bytes"
 	_ "embed"
 	"fmt"
 	"os"
-	"strings"
+	"slices"
 	"testing"
+	"text/template"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -14,95 +16,129 @@ import (
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
-//go:embed assumptions.md
-var assumptions string
+//go:embed page.tmpl
+var pageTemplate string
 
-// legend explains the columns of the first table.
-const legend = `
-- *Harvest* counts only hours in which a workstation is on and the listed program is closed, while
-  its owner is away and the schedule is open. It is the share of those in which the Node took pods
-  and the agent was armed. It shows what holds and joins cost, not what a fleet yields.
-- *Harm* is the time in which pods ran beside the owner's program (from the sixth second on), or
-  outside the schedule and its grace period, on all machines together. A program that is left open
-  at a locked desk does not count if the machine is lent while locked.
-- A machine is *out for good* if it is disabled at the end, or is not lent within three more days
-  on which its host is on and idle.
-`
+// page holds the results that pageTemplate shows.
+type page struct {
+	Night      nightResult
+	Work       workResult
+	Holds      holdResult
+	Invariants invariantResult
+	Incidents  incidentResult
+	Rush       rushResult
+	Refusals   refusalResult
+}
 
 // writePage runs everything that the page shows.
 func writePage(t *testing.T, out string) {
-	page := strings.Join([]string{
-		"<!-- Written by `make month`. -->", "# A simulated month", "",
-		wholeNight(t, 15), onlyForWork(t, 15), figures(t, 20), invariants(t, 10, 10), breakdowns(t), assumptions,
-	}, "\n")
-	if !t.Failed() { // figures of a broken run are not kept
-		require.NoError(t, os.WriteFile(out, []byte(page), 0o600))
+	p := page{
+		Night: wholeNight(t, 15), Work: onlyForWork(t, 15), Holds: compareHolds(t, 20), Invariants: invariants(t, 10, 10),
+		Incidents: breakdowns(t), Rush: rush(t, 500), Refusals: refusals(t, 160, 240),
+	}
+	if !t.Failed() { // the page states that all checks have passed
+		require.NoError(t, os.WriteFile(out, p.render(t), 0o600))
 	}
 }
 
-func figures(t *testing.T, machines int) string {
-	text := fmt.Sprintf("## After a reclaim\n%d workstations of the first office, four weeks, without the two fields. The owners behave the same\nin every row.\n\n%s", machines, header)
-	for _, o := range []options{
-		{name: "as installed"},
-		{name: "`returnAfter: 4h`", ReturnAfter: "4h"},
-		{name: "`afterReclaim: DisableSchedule`", AfterReclaim: v1alpha1.DisableSchedule},
-		{name: "the same, and an administrator enables every schedule on Monday mornings", AfterReclaim: v1alpha1.DisableSchedule, Administrator: 7 * 24 * time.Hour},
-	} {
+func (p page) render(t *testing.T) []byte {
+	parsed, err := template.New("page").Funcs(template.FuncMap{
+		"whole": func(value float64) string { return fmt.Sprintf("%.0f", value) },
+		"span":  func(all []float64) string { return fmt.Sprintf("%.0f to %.0f", slices.Min(all), slices.Max(all)) },
+	}).Parse(pageTemplate)
+	require.NoError(t, err)
+	var text bytes.Buffer
+	require.NoError(t, parsed.Execute(&text, p))
+	return text.Bytes()
+}
+
+type holdResult struct {
+	Machines int
+	// ByDefault and Disabled are the harvest in percent, with Return and with DisableSchedule.
+	ByDefault, Disabled float64
+	Table               string
+}
+
+func compareHolds(t *testing.T, machines int) holdResult {
+	result := holdResult{Machines: machines, Table: header}
+	addRow := func(o options) (harvest float64) {
 		o.Seed, o.machines, o.days = 1, machines, days
-		text += simulateSeeds(t, o, 1)[0].row(o.name)
+		r := simulateSeeds(t, o, 1)[0]
+		result.Table += r.row(o.name)
+		return 100 * r.Lent.Hours() / r.Idle.Hours()
 	}
-	return text + legend
+	result.ByDefault = addRow(options{name: "default"})
+	addRow(options{name: "`returnAfter: 4h`", ReturnAfter: "4h"})
+	result.Disabled = addRow(options{name: "`afterReclaim: DisableSchedule`", AfterReclaim: v1alpha1.DisableSchedule})
+	addRow(options{name: "the same, and an administrator enables every schedule on Monday mornings", AfterReclaim: v1alpha1.DisableSchedule, Administrator: 7 * 24 * time.Hour})
+	return result
 }
 
-func invariants(t *testing.T, seeds, machines int) string {
-	reclaims := 0
+type invariantResult struct {
+	Runs, Machines, Reclaims int
+	Rules                    []sim.Rule
+}
+
+func invariants(t *testing.T, seeds, machines int) invariantResult {
+	result := invariantResult{Runs: seeds, Machines: machines, Rules: sim.Rules()}
 	for _, r := range simulateSeeds(t, options{name: "with faults", Options: sim.Options{Seed: 1, Faults: true}, machines: machines, days: days}, seeds) {
-		reclaims += r.Reclaims
+		result.Reclaims += r.Reclaims
 	}
-	text := fmt.Sprintf("## Invariants\nThese rules held in %d runs with %d workstations and the faults below, with %d reclaims in all:\n\n",
-		seeds, machines, reclaims)
-	for _, rule := range sim.Rules() {
-		text += fmt.Sprintf("- %s\n", rule) // a violation fails the run, and then no page is written
-	}
-	return text + `
-The time limits exclude outages of an API server or the controller, except for the rule that names
-them. The limit for pods beside a program also excludes the first minute of a Node without an agent.
-`
+	return result
 }
 
-// breakdowns runs the incidents and the rush.
-func breakdowns(t *testing.T) string {
-	var b strings.Builder
-	b.WriteString(`## When something breaks
-Unless a row differs, it is a world of five workstations that all suffer the incident. Four owners start the program
-1 s, 1, 6 and 40 minutes later. After two hours they close it, and an administrator repairs what is
-marked with \*. The time until a host is lent again counts from then. The figures are those of the
-worst host, and the run fails if one stays out.
+type incidentResult struct {
+	Count, WithinTenSeconds int
+	Rows                    string
+}
 
-| incident | how long pods ran beside the program | time until the host is lent again | Machines created for it |
-|---|---|---|---|
-`)
+func (r *incidentResult) add(name string, o outcome) {
+	r.Count++
+	if o.beside <= 10*time.Second {
+		r.WithinTenSeconds++
+	}
+	r.Rows += fmt.Sprintf("| %s | %.1f s | %.0f min | %d |\n", name, o.beside.Seconds(), o.back.Minutes(), o.joins)
+}
+
+// breakdowns runs the incidents.
+func breakdowns(t *testing.T) (result incidentResult) {
 	for _, i := range incidents() {
 		t.Run(i.name, func(t *testing.T) {
 			o := i.try(t)
 			if i.repair != nil || i.restore != nil {
 				i.name += ` \*`
 			}
-			fmt.Fprintf(&b, "| %s | %.1f s | %.0f min | %d |\n", i.name, o.beside.Seconds(), o.back.Minutes(), o.joins)
+			result.add(i.name, o)
 		})
 	}
-	return b.String() + rush(t, 500) + refusals(t, 160, 240)
+	return result
+}
+
+type rushResult struct {
+	Machines           int
+	Alone, Budget, All time.Duration
 }
 
 // rush lets machines be due at the same moment.
-func rush(t *testing.T, machines int) (text string) {
+func rush(t *testing.T, machines int) rushResult {
+	r := rushResult{Machines: machines}
 	sim.Run(t, sim.Options{}, func(_ *testing.T, w *sim.World) {
 		first := w.Add("first")
-		alone := w.Await("one machine is Active", time.Minute, func() bool { return first.Phase() == v1alpha1.PhaseActive })
-		budget := alone * time.Duration(machines) / 5
-		all := awaitLent(w, addHosts(w, machines), budget)
-		text = fmt.Sprintf("\n%d machines that are due at the same moment all run pods after %.0f minutes. One alone is Active after\n"+
-			"%.0f s, so the budget with k0smotron's five workers is %.0f minutes.\n", machines, all.Minutes(), alone.Seconds(), budget.Minutes())
+		r.Alone = w.Await("one machine is Active", time.Minute, func() bool { return first.Phase() == v1alpha1.PhaseActive })
+		r.Budget = r.Alone * time.Duration(machines) / 5
+		r.All = awaitLent(w, addHosts(w, machines), r.Budget)
 	})
-	return text
+	return r
+}
+
+type refusalResult struct {
+	Willing, Refusing int
+	Alone, Among      time.Duration
+}
+
+// refusals compares the joins of willing hosts with and without hosts that refuse.
+func refusals(t *testing.T, willing, refusing int) refusalResult {
+	alone, among := sim.JoinAmongRefusals(t, willing, 0), sim.JoinAmongRefusals(t, willing, refusing)
+	require.Less(t, among, alone*3/2)
+	return refusalResult{Willing: willing, Refusing: refusing, Alone: alone, Among: among}
 }

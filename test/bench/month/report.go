@@ -38,7 +38,7 @@ type report struct {
 	Story string
 }
 
-const header = "| settings | lent, of all hours | harvest (host on, program closed) | harm, in minutes | machines out for good, and why | joins per machine | reclaims per machine |\n|---|---|---|---|---|---|---|\n"
+const header = "| Settings | Hours lent | Harvest | Harm, in minutes | Machines out for good, and why | Joins per machine | Reclaims per machine |\n|---|---|---|---|---|---|---|\n"
 
 func (r report) share() float64 { return 100 * r.NightLent.Hours() / r.Night.Hours() }
 

@@ -129,11 +129,3 @@ func deletedSchedule() incident {
 	}
 	return incident{name: "a shared schedule is deleted an hour before it closes", strike: strike, restore: func(*sim.World) { restore() }}
 }
-
-// refusals compares the joins of willing hosts with and without hosts that refuse.
-func refusals(t *testing.T, willing, refusing int) string {
-	alone, among := sim.JoinAmongRefusals(t, willing, 0), sim.JoinAmongRefusals(t, willing, refusing)
-	require.Less(t, among, alone*3/2)
-	return fmt.Sprintf("\nIf a join takes 40 s, %d machines are Active after %.0f minutes. Among %d more that refuse, which takes\n"+
-		"a worker of k0smotron 1 s each time, they need %.0f minutes.\n", willing, alone.Minutes(), refusing, among.Minutes())
-}

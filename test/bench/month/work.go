@@ -115,7 +115,7 @@ func (m *month) followWork(t *testing.T) {
 	run()
 }
 
-const workHeader = "| settings | jobs done | longest wait | hours awake for 5-Spot | hours of work | kWh a year |\n|---|---|---|---|---|---|\n"
+const workHeader = "| Hosts are woken | Jobs done | Longest wait | Extra hours on | Hours of work | kWh per host and year |\n|---|---|---|---|---|---|\n"
 
 func (r report) workRow(name string) string {
 	awake := r.weekly(r.Awake)
@@ -140,16 +140,20 @@ func compareWork(t *testing.T, machines, days int) (without, with report) {
 	return without, with
 }
 
-// onlyForWork returns the table with and without the sample.
-func onlyForWork(t *testing.T, machines int) string {
-	without, with := compareWork(t, machines, days)
-	return fmt.Sprintf(`## Waking only for work
-%d desktops that suspend after 20 idle minutes, with both fields and `+"`returnAfter: 1h`"+`. At 21:00 on Tuesdays and
-Thursdays, %d jobs arrive that each need a host for %.0f hours. Hours are for each host and week.
+type workResult struct {
+	Machines, Jobs int
+	JobHours       float64
+	// Always and OnDemand are the hours a week that a host is awake for 5-Spot, without and with the sample.
+	Always, OnDemand float64
+	Table            string
+}
 
-%s%s%s
-The sample's job is a model here, with one step and no daytime hours at weekends. The energy assumes 60 to 100 W,
-which was not measured, and leaves out what the work itself draws.
-`, machines, int(jobsPerHost*float64(machines)), jobLength.Hours(),
-		workHeader, without.workRow("the schedule alone"), with.workRow("with [the sample](../guides/night.md#wake-only-for-work)"))
+// onlyForWork simulates an office with and without the sample.
+func onlyForWork(t *testing.T, machines int) workResult {
+	without, with := compareWork(t, machines, days)
+	return workResult{
+		Machines: machines, Jobs: int(jobsPerHost * float64(machines)), JobHours: jobLength.Hours(),
+		Always: without.weekly(without.Awake), OnDemand: with.weekly(with.Awake),
+		Table: workHeader + without.workRow("whenever the schedule is open") + with.workRow("on demand"),
+	}
 }

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// A mistake in the template would otherwise show only at the end of `make month`.
+func TestPage_SummarizesItsTables(t *testing.T) {
+	share := func(percent int) report {
+		return report{Machines: 2, Days: 7, Night: 100 * time.Hour, NightLent: time.Duration(percent) * time.Hour, Awake: 8 * time.Hour, Harm: time.Minute}
+	}
+	var p page
+	p.Night.add("first", []report{share(30), share(50), share(70)})
+	p.Night.add("second", []report{share(10), share(60), share(90)})
+	p.Incidents.add("prompt", outcome{beside: 10 * time.Second})
+	p.Incidents.add("slow", outcome{beside: 11 * time.Second})
+
+	text := string(p.render(t))
+	for _, figure := range []string{"70 to 90 %", "10 to 30 %", "| 60.0 % | 4 | 1.0 |", "**1**", "| slow | 11.0 s |"} {
+		assert.Contains(t, text, figure)
+	}
+}
