@@ -12,11 +12,11 @@ import (
 )
 
 func TestLinks_Resolve(t *testing.T) {
-	count := 0
+	count, known := 0, anchorCache{}
 	for _, page := range pages(t) {
 		for _, target := range links(t, page) {
 			count++
-			checkTarget(t, page, target)
+			known.check(t, page, target)
 		}
 	}
 	require.NotZero(t, count)
@@ -35,14 +35,14 @@ func TestIndex_ListsEveryPage(t *testing.T) {
 
 // Messages, alerts and manifests send users to pages of the manual.
 func TestPrintedPaths_Resolve(t *testing.T) {
-	count := 0
+	count, known := 0, anchorCache{}
 	check := func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
 		for _, target := range submatches(`[^/\w]docs/([\w/-]+\.md(?:#[\w-]+)?)`, read(t, path)) {
 			count++
-			checkTarget(t, path, target)
+			known.check(t, path, target)
 		}
 		return nil
 	}
@@ -55,6 +55,7 @@ func TestPrintedPaths_Resolve(t *testing.T) {
 // Programs and manifests of earlier releases print these paths. If a text has moved, its old place
 // links to the new one. TestNames_HaveOneAnchor covers the alerts and reasons in on-call.md.
 func TestReleasedPaths_Resolve(t *testing.T) {
+	known := anchorCache{}
 	for _, target := range []string{
 		"agent.md", "api.md", "isolation.md", "night.md", "node-agent.md", "offline.md", "on-call.md",
 		"recovery.md", "schedules.md", "tutorial.md", "versions.md",
@@ -63,7 +64,7 @@ func TestReleasedPaths_Resolve(t *testing.T) {
 		"guides/night.md#leave-when-a-user-sits-down", "guides/night.md#let-them-sleep-again", "guides/night.md#wake-only-for-work",
 		"reference/api.md", "start/limits.md#what-a-host-needs", "start/tutorial.md",
 	} {
-		checkTarget(t, "an earlier release", target)
+		known.check(t, "an earlier release", target)
 		page, _, _ := strings.Cut(target, "#")
 		assert.NotEmpty(t, links(t, page), "%s is a dead end", page)
 	}
@@ -91,13 +92,24 @@ func links(t *testing.T, page string) (targets []string) {
 	return targets
 }
 
-// checkTarget fails the test unless the file of a target exists, and its anchor if it has one.
-func checkTarget(t *testing.T, source, target string) {
+// anchorCache holds the anchors of the pages that were read, by path.
+type anchorCache map[string]map[string]int
+
+// check fails the test unless the file of a target exists, and its anchor if it has one.
+func (c anchorCache) check(t *testing.T, source, target string) {
 	t.Helper()
 	file, anchor, _ := strings.Cut(target, "#")
 	if _, err := os.Stat(file); err != nil {
 		t.Errorf("%s refers to %s: no such file", source, target)
-	} else if anchor != "" && anchors(t, file)[anchor] == 0 {
+		return
+	}
+	if anchor == "" {
+		return
+	}
+	if c[file] == nil {
+		c[file] = anchors(t, file)
+	}
+	if c[file][anchor] == 0 {
 		t.Errorf("%s refers to %s: no such anchor", source, target)
 	}
 }

@@ -20,10 +20,10 @@ spec:
     kind: K0sWorkerConfig
     spec:
       version: v1.36.3+k0s.2
-      # The host has /usr/local/bin/k0s. Or, instead: downloadURL: https://files.example.org/k0s
+      # Uses the host's /usr/local/bin/k0s. To download k0s from your server, set downloadURL instead.
       preInstalledK0s: true
       files:
-        # Images from a bundle on the host. The clean-up deletes only the link.
+        # Imports images from a bundle on the host. The clean-up deletes only the link.
         - path: /etc/systemd/system/k0sworker.service.d/20-image-bundle.conf
           permissions: "0644"
           content: |
@@ -31,7 +31,8 @@ spec:
             ExecStartPre=/bin/ls -L /opt/k0s/images.tar
             ExecStartPre=/bin/mkdir -p /var/lib/k0s/images
             ExecStartPre=/bin/ln -sf /opt/k0s/images.tar /var/lib/k0s/images/5spot-bundle.tar
-        # All other images from a mirror. Before k0s 1.36: version 2, "io.containerd.grpc.v1.cri".
+        # Pulls all other images from a mirror. Before k0s 1.36, use version 2 and the plugin
+        # "io.containerd.grpc.v1.cri".
         - path: /etc/k0s/containerd.d/mirror.toml
           permissions: "0644"
           content: |

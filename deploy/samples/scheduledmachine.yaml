@@ -3,12 +3,12 @@
 apiVersion: 5spot.finos.org/v1beta1
 kind: ScheduledMachine
 metadata:
-  # Machine, bootstrap and infrastructure objects get this name, and so does the Node.
+  # The Machine, its provider objects and the Node all get this name.
   name: ws-1
   # The namespace of the Cluster.
   namespace: team-a
   annotations:
-    # The Node takes no pods without an armed agent, even if its cluster lacks the installer.
+    # Keeps pods off the Node until the agent is armed, even if the agent's DaemonSet is missing.
     5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
@@ -19,15 +19,15 @@ spec:
     # Dates on which the machine is not lent:
     # except: ["2027-12-24", "2027-12-31/2028-01-02"]
     timezone: Europe/Zurich
-  # If empty, no agent is installed and requests are ignored. Use names of programs, not of
-  # runtimes: "java" matches any JVM. The arguments are searched, too, so "idea" also matches
-  # "less ideas.md". "comm:idea" matches the command name only. Case matters.
+  # The programs that reclaim the machine. List applications, not runtimes such as "java". A plain
+  # entry is also searched for in arguments, so "idea" matches "less ideas.md"; "comm:idea" matches
+  # the command name only. Entries are case-sensitive. Without any entry, no agent is installed.
   killIfCommands: [idea, steam]
-  # After a reclaim, the owner keeps the machine for this time. Then it joins again when the
-  # schedule is open and the host allows it.
+  # After a reclaim, the owner keeps the machine for this long. The machine then rejoins once the
+  # schedule is open and no listed program is running.
   afterReclaim: Return
   returnAfter: 12h
-  # Pods see no home directory and do not reach the owner's networks. The host needs nft for that.
+  # Hides home directories and the owner's networks from pods. Requires nft on the host.
   hostIsolation: Full
   gracefulShutdownTimeout: 5m
   nodeDrainTimeout: 10m

@@ -66,9 +66,10 @@ This record also has all fields of [Removal](#removal).
 
 {{- define "bounds" }}
 {{- $field := . }}
+{{- if has "Required: {}" .Validation }} Required.{{ end }}
 {{- range .Validation }}
 {{- $listed := and (hasPrefix "Enum" .) (contains "(#" (markdownRenderType $field.Type)) }}
-{{- if not (or $listed (regexMatch "XValidation|Optional|Schemaless|Pattern|Type:|Format:|MinLength: 1$" .)) }} {{ template "bound" . }}.{{ end }}
+{{- if not (or $listed (regexMatch "XValidation|Required|Optional|Schemaless|Pattern|Type:|Format:|MinLength: 1$" .)) }} {{ template "bound" . }}.{{ end }}
 {{- end }}
 {{- /* The rules of a field's type are in the section of that type. */ -}}
 {{- $ofType := list }}
@@ -86,12 +87,12 @@ This record also has all fields of [Removal](#removal).
 {{- $text = regexReplaceAll "(?:Items|Properties): (\\d+)" $text "imum: $1 items" }}
 {{- $text = regexReplaceAll " 1 (item|character)s" $text " 1 $1" }}
 {{- if hasPrefix "Enum" . }}One of `{{ trimPrefix "Enum: [" . | trimSuffix "]" | replace " " "`, `" }}`
-{{- else }}{{ $text | replace "Maximum:" "At most" | replace "Minimum:" "At least" | replace ": {}" "" }}{{ end }}
+{{- else }}{{ $text | replace "Maximum:" "At most" | replace "Minimum:" "At least" }}{{ end }}
 {{- end -}}
 
 {{- define "rules" }}
 {{- range $name, $values := . }}{{ if contains "XValidation" $name }}
-In addition to the rules for single fields, the API server enforces the following:
+Validation rules for the object as a whole:
 {{ range $values }}
 - {{ template "rule" (regexReplaceAll "^([\\w.]+):" .Message "`$1`:") }}.{{ end }}
 {{ end }}{{ end }}
