@@ -246,7 +246,8 @@ func broad(config reclaim.Config) string {
 	if len(entries) > shown {
 		entries, more = entries[:shown], fmt.Sprintf(" and %d more", len(entries)-shown)
 	}
-	return fmt.Sprintf("%q%s also match any process that has them in its arguments, for example \"man %s\"", entries, more, entries[0])
+	return fmt.Sprintf("%q%s also match any process that has them in its arguments, for example \"man %s\". To match the command name only, write comm:NAME",
+		entries, more, entries[0])
 }
 
 func sentences(all ...string) string {

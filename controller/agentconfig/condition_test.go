@@ -121,8 +121,8 @@ func TestAgentReady_NamesInvalidEntries(t *testing.T) {
 }
 
 func TestBroad_ListsFirstEntries(t *testing.T) {
-	require.Empty(t, broad(reclaim.ConfigFor([]string{"go", "/opt/idea/", "com.intellij.idea.Main", "steamwebhelper"})))
-	require.Equal(t, `["java" "idea"] also match any process that has them in its arguments, for example "man java"`,
+	require.Empty(t, broad(reclaim.ConfigFor([]string{"go", "comm:code", "/opt/idea/", "com.intellij.idea.Main", "steamwebhelper"})))
+	require.Equal(t, `["java" "idea"] also match any process that has them in its arguments, for example "man java". To match the command name only, write comm:NAME`,
 		broad(reclaim.ConfigFor([]string{"java", "idea"})))
 	require.Contains(t, broad(reclaim.ConfigFor(strings.Fields("one two three four five six seven"))), `"five"] and 2 more also`)
 }

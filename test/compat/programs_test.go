@@ -70,7 +70,7 @@ func helpPage(t *testing.T, tree released.Tree, program string, args ...string) 
 	offered, _ := try(t, tree, "", program, slices.Concat([]string{"__complete"}, args, []string{"--"})...)
 	root, lines := helpPage(t, tree, program), []string{text}
 	for _, flag := range find(offered, `(?m)^--[\w-]+`, "$0") {
-		lines = append(lines, find(root, `(?m)^  (?:-\w,|   ) `+flag+` .*`, "$0")...)
+		lines = append(lines, regexp.MustCompile(`(?m)^  (?:-\w,|   ) `+flag+` .*`).FindString(root))
 	}
 	return strings.Join(lines, "\n")
 }

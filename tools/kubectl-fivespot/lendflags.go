@@ -37,16 +37,18 @@ func (p *plugin) lendCommand() *cobra.Command {
 	o := &lendOptions{host: map[string]*string{}}
 	command := &cobra.Command{
 		Use:   "lend (NAME --address ADDRESS | --from FILE | NAME --for DURATION)",
-		Short: "Lend a workstation, or all those of an inventory",
+		Short: "Lend a workstation, or all workstations in an inventory",
 		Long: `Create a ScheduledMachine, and a Secret with the SSH key, for each workstation.
-Nothing is created unless all are valid. Existing machines keep their spec.
+If any of them is invalid, nothing is created. Existing machines keep their spec.
 
-Without --like, a machine is lent to the Cluster of the namespace from 19:00 to
-7:00 and at weekends, and leaves when idea or steam starts.
+By default, a machine is lent to the namespace's Cluster from 19:00 to 7:00 and
+at weekends, and leaves when idea or steam starts. Use --like to copy the
+settings from a template instead.
 
-With --lend-while-locked, a host joins while its screen is locked, although
-listed programs run. An unlock is then a reclaim, so the flag also sets
-returnAfter: 1h, unless --like has a returnAfter or another afterReclaim.
+With --lend-while-locked, a host joins while its screen is locked, even if a
+listed program is running. Unlocking the screen then reclaims the machine, so
+the flag also sets returnAfter: 1h. A template that sets returnAfter, or an
+afterReclaim other than Return, keeps its own setting.
 
 An inventory is a CSV file with the columns name and address, and optionally
 port, ssh-user, ssh-key, ssh-secret, timezone, labels, mac-address and
@@ -64,33 +66,33 @@ wake-address.`,
 func (o *lendOptions) addFlags(command *cobra.Command) {
 	flags := command.Flags()
 	for field, usage := range map[string]string{
-		inventory.Address:   "IP address or DNS name, also as USER@HOST:PORT",
+		inventory.Address:   "IP address or DNS name of the host, or USER@HOST:PORT",
 		inventory.Port:      "Port of the SSH server",
-		inventory.User:      "Login for SSH; any other than root uses sudo",
-		inventory.KeyFile:   "File of the private key, for the Secret NAME-ssh",
+		inventory.User:      "SSH user. A user other than root needs passwordless sudo",
+		inventory.KeyFile:   "Path to the private key, which is stored in the Secret NAME-ssh",
 		inventory.KeySecret: "Existing Secret with the private key",
-		inventory.Timezone:  "Zone of the schedule (default: the model's, or yours)",
+		inventory.Timezone:  "Time zone of the schedule (default: the template's, or yours)",
 		inventory.Labels:    "Labels, for example floor=2,team=a",
 
-		inventory.MAC:         "Wired network card, for Wake-on-LAN",
-		inventory.WakeAddress: "Wake-on-LAN: subnet or broadcast address",
+		inventory.MAC:         "MAC address of the wired network card, for Wake-on-LAN",
+		inventory.WakeAddress: "Subnet or broadcast address to send Wake-on-LAN packets to",
 	} {
 		o.host[field] = flags.String(field, "", usage)
 	}
-	flags.StringVar(&o.from, "from", "", "Inventory, or - for standard input")
-	flags.StringToStringVar(&o.columns, "column", nil, "Title of a field's column, as name=Asset; port= for none")
-	flags.StringVar(&o.like, "like", "", "Model: a ScheduledMachine, or a manifest with one")
+	flags.StringVar(&o.from, "from", "", "Path to a CSV inventory, or - for standard input")
+	flags.StringToStringVar(&o.columns, "column", nil, "Map a field to a column of the inventory, for example name=Asset. Use port= to read no column for a field")
+	flags.StringVar(&o.like, "like", "", "Template to copy: the name of a ScheduledMachine, or the path to a manifest")
 	flags.StringVar(&o.cluster, "cluster-name", "", "Child cluster, if the namespace has several")
-	flags.StringVar(&o.k0sVersion, "k0s-version", "", "Version of k0s (default: the model's or cluster's)")
-	flags.BoolVar(&o.sources.Preinstalled, "k0s-preinstalled", false, "Use /usr/local/bin/k0s of the host")
-	flags.StringVar(&o.sources.URL, "k0s-url", "", "Download the program k0s from this URL")
-	flags.StringVar(&o.sources.Bundle, "image-bundle", "", "Path of an archive of images on the host")
+	flags.StringVar(&o.k0sVersion, "k0s-version", "", "Version of k0s (default: the template's or the cluster's)")
+	flags.BoolVar(&o.sources.Preinstalled, "k0s-preinstalled", false, "Use the host's /usr/local/bin/k0s instead of downloading k0s")
+	flags.StringVar(&o.sources.URL, "k0s-url", "", "Download the k0s binary from this URL")
+	flags.StringVar(&o.sources.Bundle, "image-bundle", "", "Path to an image archive on the host")
 	flags.StringVar(&o.sources.Mirror, "registry-mirror", "", "URL of a mirror for all registries")
-	flags.StringArrayVar(&o.programs, "programs", nil, "Entries of killIfCommands, for example idea,steam")
-	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend a locked desk; sets returnAfter: 1h")
+	flags.StringArrayVar(&o.programs, "programs", nil, "Programs that reclaim the machine (spec.killIfCommands), for example idea,comm:code. An entry with comm: matches only the command name")
+	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend while the screen is locked, and set returnAfter: 1h")
 	flags.StringVar(&o.networking, "host-networking", "", "IP address of the Node: Shared with the host, or Dedicated")
-	flags.StringVar(&o.duration, "for", "", "Open the schedule now, for example for 1h")
-	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client, or server to validate")
+	flags.StringVar(&o.duration, "for", "", "Open the schedule now for this long, for example 1h")
+	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client only builds the objects, and server also has the API server validate them")
 	flags.Lookup("dry-run").NoOptDefVal = "client"
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
@@ -84,8 +85,12 @@ func (o *lendOptions) returnNotes(model lend.Model, earlier string) []string {
 func (o *lendOptions) programNotes() (notes []string) {
 	entries, _ := o.entries().([]any)
 	for _, entry := range entries {
-		switch name := fmt.Sprint(entry); {
-		case strings.Contains(name, "/"):
+		name := fmt.Sprint(entry)
+		if command, prefixed := reclaim.NameOnly(name); prefixed {
+			name = command
+		}
+		switch {
+		case strings.Contains(name, "/"), strings.Count(name, ".") > 1: // a path, or a Java class
 		case strings.Contains(name, " "):
 			notes = append(notes, fmt.Sprintf("Warning: %.40q is taken for one program; separate several with commas.", name))
 		case name != strings.ToLower(name):
