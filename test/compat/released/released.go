@@ -12,8 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Commits returns the commits of the versions 1.0.0 to 1.4.0.
-func Commits() []string { return []string{"1a674e5", "e7c6a12", "73200f6", "6916d6b", "75e50ae"} }
+// Commits returns the commits of the versions 1.0.0 to 1.5.0.
+func Commits() []string {
+	return []string{"1a674e5", "e7c6a12", "73200f6", "6916d6b", "75e50ae", "48f326d"}
+}
 
 // Tree is a directory with the sources of one version.
 type Tree string
