@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
@@ -175,7 +176,11 @@ func (o *lendOptions) entries() any {
 	}
 	entries := []any{}
 	for entry := range strings.FieldsFuncSeq(strings.Join(o.programs, ","), func(r rune) bool { return r == ',' || r == ';' }) {
-		if entry = inventory.Clean(entry); entry != "" {
+		entry = inventory.Clean(entry)
+		if name, prefixed := reclaim.NameOnly(entry); prefixed {
+			entry = reclaim.NamePrefix + inventory.Clean(name)
+		}
+		if entry != "" {
 			entries = append(entries, entry)
 		}
 	}

@@ -71,6 +71,7 @@ func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 		{"", "ws-2 --address=Lender@ws-2.test", "user: Lender", "^$"},
 		{"", "ws-2 --address=ws-2.test --programs=studio*", `- studio\*`, `Warning: the program "studio\*": .*not as a pattern`},
 		{"", "ws-2 --address=ws-2.test --programs=comm:code,Comm:idea,com.intellij.idea.Main", "- comm:code", "^$"},
+		{"", "ws-2 --address=ws-2.test --programs=COMM:“code”", "- comm:code\n", "^$"},
 		{"", "ws-2 --address=ws-2.test --programs==code", "- =code", `"=code": .*comm:NAME`},
 		{"", "ws-2 --address=ws-2.test --programs=comm:/bin/code", "- comm:/bin/code", `has no '/'.*skips this entry`},
 		{"", "ws-2 --address=ws-2.test --programs=Steam,/opt/IDEA", "- Steam", `^Warning: "Steam" does not match "steam"; .*\n$`},
