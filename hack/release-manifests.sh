@@ -39,5 +39,6 @@ cp deploy/crds/5spot.finos.org_scheduledmachines.yaml deploy/monitoring/dashboar
 sed -E -e 's|\[([^]]*)\]\(\.\./\.\./([^)]*)\)|\1 (\2)|g' -e 's|\[([^]]*)\]\(\.\./([^)]*)\)|\1 (docs/\2)|g' \
   -e 's|\[([^]]*)\]\(([^#:)][^:)]*)\)|\1 (docs/start/\2)|g' docs/start/tutorial.md >"$out/tutorial.md"
 # The archive also has the files to which the manual links.
-git archive --format=tar HEAD 'docs/*.md' 'docs/*.svg' ':(glob)*.md' LICENSE deploy/samples 'testdata/*.md' testdata/conformance |
+git archive --format=tar HEAD 'docs/*.md' 'docs/*.svg' ':(glob)*.md' LICENSE deploy/samples \
+  deploy/node-agent/reclaim.toml 'controller/*.md' 'testdata/*.md' testdata/conformance |
   gzip --no-name >"$out/5spot-docs-$version.tar.gz"

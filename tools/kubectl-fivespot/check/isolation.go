@@ -7,9 +7,9 @@ import "5spot.finos.org/node-reclaim/controller/k0smotron"
 func isolation(sm *machine) []Finding {
 	switch {
 	case !k0smotron.GetsJoinCheck(sm):
-		return warning("spec.hostIsolation has no effect without SSH to an address", "isolate it in the host's set-up; docs/concepts/hosts.md#isolation")
+		return warning("spec.hostIsolation has no effect without SSH to an address", "isolate it in the host's set-up; docs/concepts/isolation.md")
 	case !sm.Spec.HostIsolation.HidesFiles():
-		return warning("pods can reach the owner's files and networks", "set spec.hostIsolation to Full; docs/concepts/hosts.md#isolation")
+		return warning("pods can reach the owner's files and networks", "set spec.hostIsolation to Full; docs/concepts/isolation.md")
 	}
 	return ok("the owner's files are hidden")
 }
