@@ -139,6 +139,30 @@ func TestEscalation_NeedsARequest(t *testing.T) {
 	})
 }
 
+func TestEscalation_FollowsASecondRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		a.change(func(n *node.Node) { n.Annotations = byHand.Annotations() })
+		<-time.After(time.Second)
+		a.change(func(n *node.Node) { clear(n.Annotations) })
+		a.await(Armed)
+		require.Equal(t, []int{5}, a.guard.secondsAfter(a.run("java")))
+	})
+}
+
+// A veto that stayed would keep a restarted agent from signalling the guard during an outage.
+func TestVeto_FollowsTheSuspension(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		a.change(suspend)
+		synctest.Wait()
+		require.True(t, a.guard.Vetoed())
+		a.change(func(n *node.Node) { delete(n.Annotations, reclaim.AnnotationSuspended) })
+		synctest.Wait()
+		require.False(t, a.guard.Vetoed())
+	})
+}
+
 func TestEscalation_AfterAStartDuringAnOutage(t *testing.T) {
 	for name, test := range map[string]struct {
 		installed, veto bool

@@ -32,3 +32,17 @@ func TestState_IsRenewedAfterARestore(t *testing.T) {
 		})
 	}
 }
+
+// The backup is as old as the last watch event, and lacks only the agent's own write.
+func TestState_IsWrittenAgainIfARestoreUndoesIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := start(t)
+		backup := a.edit(func(*node.Node) { a.fakeNode.version = 200 })
+		a.see(node.Present)
+		synctest.Wait()
+		a.views <- node.View{Standing: node.Away, Node: backup}
+		a.change(func(n *node.Node) { a.fakeNode.version = 200; clear(n.Annotations) })
+		<-time.After(time.Minute)
+		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), `"state":"armed"`)
+	})
+}

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"k8s.io/utils/clock"
 	clocktesting "k8s.io/utils/clock/testing"
 
+	"5spot.finos.org/node-reclaim/agent/procevents"
 	"5spot.finos.org/node-reclaim/agent/proctest"
 )
 
@@ -55,9 +57,9 @@ func (c timerLog) nextSweep(t *testing.T) time.Duration {
 	}
 }
 
-// The slow read returns while the next sweep is held up by another process. A further sweep has to
-// follow soon, because that one may have passed the program already.
-func TestObserver_SweepsSoonAfterASlowReadOfAnExec(t *testing.T) {
+// armWithTimerLog returns an Observer for the substring -jar whose first sweep has ended.
+func armWithTimerLog(t *testing.T) (*watched, *fakeFeed, timerLog) {
+	t.Helper()
 	timers := timerLog{set: make(chan time.Duration, 100)}
 	w := start(t, func(w *watched, o *Options) {
 		timers.FakeClock = w.clock
@@ -65,6 +67,13 @@ func TestObserver_SweepsSoonAfterASlowReadOfAnExec(t *testing.T) {
 	})
 	feed := w.arm(substrings("-jar"))
 	require.Equal(t, SlowSweepInterval, timers.nextSweep(t))
+	return w, feed, timers
+}
+
+// The slow read returns while the next sweep is held up by another process. A further sweep has to
+// follow soon, because that one may have passed the program already.
+func TestObserver_SweepsSoonAfterASlowReadOfAnExec(t *testing.T) {
+	w, feed, timers := armWithTimerLog(t)
 	w.tree.Add(8, proctest.Process{Comm: "tool"})
 	w.tree.Add(9, java)
 	releaseTool, releaseJava := w.tree.Hold(8, "cmdline"), w.tree.Hold(9, "cmdline")
@@ -88,4 +97,30 @@ func TestObserver_SweepsSoonAfterASlowReadOfAnExec(t *testing.T) {
 		delay = timers.nextSweep(t)
 	}
 	require.Equal(t, 9, receive(t, w.Matches()).PID)
+}
+
+func TestObserver_SweepsAgainIfEventsAreLostDuringASweep(t *testing.T) {
+	w, feed, timers := armWithTimerLog(t)
+	w.tree.Add(8, proctest.Process{Comm: "tool"})
+	release := w.tree.Hold(8, "cmdline")
+	w.clock.Step(SlowSweepInterval)
+	release("", func() {
+		feed.next <- procevents.ErrOverflow
+		require.Eventually(t, func() bool { return strings.Contains(w.log.String(), "events were lost") }, time.Minute, time.Millisecond)
+	})
+	require.Equal(t, lossInterval, timers.nextSweep(t))
+}
+
+func TestObserver_DropsAMatchWhoseEntryIsRemovedDuringTheRead(t *testing.T) {
+	w := start(t, nil)
+	feed := w.arm(substrings("-jar"))
+	w.tree.Add(9, java)
+	release := w.tree.Hold(9, "cmdline")
+	feed.next <- 9
+	release("java\x00-jar\x00", func() {
+		w.tree.Add(9, java)
+		w.Arm(commands("idea"))
+	})
+	feed.next <- 1 // is received when the previous event has been handled
+	require.Empty(t, w.matches)
 }

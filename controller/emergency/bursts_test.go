@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -122,7 +121,7 @@ func TestReclaim_MarksPodsBeforeTheNodeIsDeletedWhileOtherPodDeletesHoldAllSlots
 
 // Otherwise every later removal in that cluster would postpone its pod deletes for nothing.
 func TestReclaim_LeavesItsBurstWhileItWaits(t *testing.T) {
-	f := newFixture(t, func(f *fixture) { f.node.Status.VolumesInUse = []corev1.UniqueVolumeName{"disk"} })
+	f := newFixture(t, withVolume)
 	r := f.reconciler()
 	require.Equal(t, pollInterval, f.reconcile(r).RequeueAfter)
 	require.Empty(t, r.bursts.of)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
@@ -31,4 +32,12 @@ func TestStandby_TakesOverWaitingRequest(t *testing.T) {
 	require.Equal(t, 1, queue.Len())
 	f.reconcile(r)
 	require.False(t, exists(t, f.child, f.node))
+}
+
+func TestUrgentQueue_PutsRequestsAboveEverySpecPriority(t *testing.T) {
+	queue := priorityqueue.New[reconcile.Request]("")
+	defer queue.ShutDown()
+	urgentQueue{queue}.AddWithOpts(priorityqueue.AddOpts{Priority: new(0)}, reconcile.Request{})
+	_, priority, _ := queue.GetWithPriority()
+	require.Greater(t, priority, 100)
 }

@@ -1,0 +1,61 @@
+package emergency
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/controller/drain"
+)
+
+func withVolume(f *fixture) { f.node.Status.VolumesInUse = []corev1.UniqueVolumeName{"disk"} }
+
+func withSlowPods(f *fixture) { f.podFinalizers = []string{"example.org/job"} }
+
+// A StatefulSet would start a second writer.
+func TestReclaim_DoesNotForcePodsWhileVolumesAreInUse(t *testing.T) {
+	f := newFixture(t, withVolume, withSlowPods)
+	r := f.reconciler()
+	f.reconcile(r)
+	f.now = f.now.Add(forceDelay + time.Second)
+	f.reconcile(r)
+	pod := &corev1.Pod{}
+	require.NoError(t, f.child.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "app-0"}, pod))
+	require.EqualValues(t, drain.ShortGrace, *pod.DeletionGracePeriodSeconds)
+}
+
+func TestReclaim_DoesNotWaitForTheFastClockOfAnotherReplica(t *testing.T) {
+	f := newFixture(t, withVolume)
+	f.reconcile(f.reconciler())
+	f.now = f.now.Add(-time.Hour)
+	f.reconcile(f.reconciler())
+	require.False(t, exists(t, f.child, f.node))
+}
+
+func TestKillSwitch_LetsAHostThatIsBackUnmountItsVolumes(t *testing.T) {
+	f := newFixture(t, killSwitchWithHostOff, withVolume)
+	f.reconcile(f.withHostOff(f.reconciler()))
+	f.now = f.now.Add(time.Hour)
+	r := f.reconciler()
+	f.reconcile(r)
+	require.True(t, exists(t, f.child, f.node))
+	f.now = f.now.Add(reclaim.VolumeTimeout)
+	f.reconcile(r)
+	require.False(t, exists(t, f.child, f.node))
+}
+
+func TestReclaim_KeepsTheNodeOfAnOldKubeletWhileTheClusterIsPaused(t *testing.T) {
+	for _, paused := range []bool{false, true} {
+		f := newFixture(t, withSlowPods, func(f *fixture) {
+			f.node.Status.NodeInfo.KubeletVersion = "v1.34.1+k0s"
+			require.NoError(t, unstructured.SetNestedField(f.cluster.Object, paused, "spec", "paused"))
+		})
+		f.reconcile(f.reconciler())
+		require.Equal(t, paused, exists(t, f.child, f.node))
+	}
+}
