@@ -105,7 +105,7 @@ test-unit: ## Run the tests that need neither root nor a control plane; Go cache
 # Without root, the tests that lack one of these programs are skipped.
 .PHONY: test
 test: controlplane ## Run the unit tests, scenarios, bats, and the main paths with a real control plane; the last line is the total
-	@hack/need.sh dash busybox dbus-daemon python3 systemd-analyze:systemd ip:iproute2 nft:nftables iptables ipset shellcheck sysctl:procps || true
+	@hack/need.sh jq dash busybox dbus-daemon python3 systemd-analyze:systemd ip:iproute2 nft:nftables iptables ipset shellcheck sysctl:procps || true
 	@hack/quick.sh hack/test.sh quick
 
 .PHONY: test-slow
