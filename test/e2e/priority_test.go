@@ -45,17 +45,19 @@ func measureGuest(b *testing.B, page *report.Page) {
 	s.startBusyPod("idle")
 	idle, slowdown := s.buildRow("`hostPriority: Idle`, the default", files, 5)
 	page.Add(report.Section{
-		Title: "The owner's build beside busy pods",
-		How: "A Debian 13 workstation in QEMU, with two emulated processors and cgroup v2. " + s.programs() + " The owner compiles C files in parallel. " +
-			"A pod runs four busy loops and writes to the disk, with the `cpu.weight` that pods have on a host with 32 processors (" + largeHostWeight + "). " +
-			"Builds beside the pod take turns with builds while the pods are frozen, and with `Idle` also k0s. The build is bound by the processors, so it shows little about disk priority.",
+		Title:  "The owner's build beside busy pods",
+		Result: fmt.Sprintf("With the default priority, the owner's build takes %.2f times as long beside busy pods as it does alone.", slowdown),
+		How: "A Debian 13 workstation runs in QEMU, with two emulated CPUs and cgroup v2. " + s.programs() + " The owner compiles C files in parallel. " +
+			"A pod runs four busy loops and writes to the disk, with the `cpu.weight` that pods have on a host with 32 CPUs (" + largeHostWeight + "). " +
+			"Builds beside the pod take turns with builds during which the pods are frozen; with `Idle`, k0s is frozen too. The build is CPU-bound, so it shows little about disk priority.",
 		Columns: []string{"alone", "beside the pod", "ratio of the medians", "files", "runs"},
 		Rows:    []report.Row{idle.Within("≤ 1.1", slowdown <= slowdownBudget), normal},
 	})
 	lent := s.shutDown(workstation, "shutdown with a busy pod")
 	page.Add(report.Section{
 		Title:   "A shutdown",
-		How:     "The same workstation, from `systemctl reboot` to the end of QEMU, one run each. Emulation makes work about ten times as slow.",
+		Result:  fmt.Sprintf("A lent workstation shuts down in %s, compared with %s when it is not lent.", seconds(lent), seconds(unlent)),
+		How:     "The same workstation is timed from `systemctl reboot` until QEMU exits, once in each state. Emulation makes work about ten times as slow.",
 		Columns: []string{"time"},
 		Rows: []report.Row{
 			report.Row{What: "lent, with the busy pod", Cells: []string{seconds(lent)}}.Within("≤ 5 s longer than not lent", lent-unlent <= shutdownBudget),

@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
 const (
@@ -24,7 +26,7 @@ const (
 )
 
 // reclaimTimes are the times from the start of java.
-type reclaimTimes struct{ nodeGone, podsDead time.Duration }
+type reclaimTimes struct{ requested, nodeGone, podsDead time.Duration }
 
 // reclaimed starts java beside working pods, and waits until the Machine is gone.
 func (s *environment) reclaimed() reclaimTimes {
@@ -67,14 +69,14 @@ func (s *environment) startBusyPods() {
 }
 
 func (s *environment) timeReclaim(processes []string) reclaimTimes {
-	gone, dead := s.whenNodeIsGone(), s.whenDead(processes)
+	requested, gone, dead := s.whenNode(hasRequest), s.whenNodeIsGone(), s.whenDead(processes)
 	started := time.Now()
 	s.onHost("systemctl", "start", "owner")
-	s.await("the Node is out and the pods are dead", func() bool { return len(gone) > 0 && len(dead) > 0 })
+	s.await("the Node is out and the pods are dead", func() bool { return len(requested) > 0 && len(gone) > 0 && len(dead) > 0 })
 	goneAt, deadAt := <-gone, <-dead
 	s.figure("java → Node out", started, goneAt)
 	s.figure("java → last pod process dead", started, deadAt)
-	return reclaimTimes{goneAt.Sub(started), deadAt.Sub(started)}
+	return reclaimTimes{(<-requested).Sub(started), goneAt.Sub(started), deadAt.Sub(started)}
 }
 
 func (s *environment) endReclaim() {
@@ -82,21 +84,31 @@ func (s *environment) endReclaim() {
 	s.onHost("systemctl", "stop", "owner")
 }
 
+func hasRequest(event watch.Event) bool {
+	node, ok := event.Object.(*corev1.Node)
+	return ok && node.Annotations[reclaim.AnnotationRequested] == "true"
+}
+
 func (s *environment) whenNodeIsGone() <-chan time.Time {
+	return s.whenNode(func(event watch.Event) bool { return event.Type == watch.Deleted })
+}
+
+// whenNode delivers the time of the first matching watch event of the Node.
+func (s *environment) whenNode(matches func(watch.Event) bool) <-chan time.Time {
 	fromCache := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}} // otherwise a cache that lags ends the watch
 	events, err := s.env.ChildAdmin.Watch(s.Context(), &corev1.NodeList{}, client.MatchingFields{"metadata.name": node}, fromCache)
 	require.NoError(s, err)
-	gone := make(chan time.Time, 1)
+	seen := make(chan time.Time, 1)
 	go func() {
 		defer events.Stop()
 		for event := range events.ResultChan() {
-			if event.Type == watch.Deleted {
-				gone <- time.Now()
+			if matches(event) {
+				seen <- time.Now()
 				return
 			}
 		}
 	}()
-	return gone
+	return seen
 }
 
 // podProcesses returns the directories in /proc of all processes in pods, which includes the pause

@@ -18,18 +18,19 @@ const execsPerSecond = 1000
 
 func (b bench) cpuPerExec() report.Section {
 	s := report.Section{
-		Title:   "Processor time per exec",
-		How:     fmt.Sprintf("At %d execs a second of processes that live for %s. The agent has names and substrings to match; forkstat and extrace read the same kernel events. They run one after the other.", execsPerSecond, briefLife),
-		Columns: []string{"processor time per exec", "execs in all", "execs a second"},
+		Title:   "CPU time per exec",
+		How:     fmt.Sprintf("The benchmark starts %d processes per second, each of which lives for %s. The agent matches both names and arguments; forkstat and extrace read the same kernel events. The three programs run one after the other.", execsPerSecond, report.Time(briefLife)),
+		Columns: []string{"CPU time per exec", "execs in all", "execs a second"},
 	}
 	agent, per := b.watcherCost("agent, both lists", os.Args[0], "-agent")
 	forkstat, peer := b.watcherCost("forkstat -e exec", "forkstat", "-e", "exec")
 	extrace, _ := b.watcherCost("extrace", "extrace")
+	s.Result = fmt.Sprintf("The agent uses %s of CPU time for each process that starts, compared with %s for forkstat.", report.Time(per), report.Time(peer))
 	s.Rows = []report.Row{agent.Within("≤ forkstat", per <= peer), forkstat, extrace}
 	return s
 }
 
-// watcherCost runs a watcher while processes are started. It returns the watcher's processor time
+// watcherCost runs a watcher while processes are started. It returns the watcher's CPU time
 // divided by the number of execs on the machine.
 func (b bench) watcherCost(what string, command ...string) (report.Row, time.Duration) {
 	cmd := b.start(command...)
@@ -49,7 +50,7 @@ func (b bench) watcherCost(what string, command ...string) (report.Row, time.Dur
 	b.Wait(time.Second) // includes the cost of the watcher's queue
 	after, _ := b.Usage(cmd.Process.Pid)
 	per := (after - before) / time.Duration(max(1, execs.Load()))
-	return report.Row{What: what, Cells: []string{report.US(per), fmt.Sprint(execs.Load()), fmt.Sprintf("%.0f/s", rate)}}, per
+	return report.Row{What: what, Cells: []string{report.Time(per), fmt.Sprint(execs.Load()), fmt.Sprintf("%.0f/s", rate)}}, per
 }
 
 // awaitListening waits until a process has a socket of the proc connector: a line of

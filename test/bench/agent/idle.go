@@ -20,9 +20,9 @@ import (
 func (b bench) idleCost() report.Section {
 	s := report.Section{
 		Title: "At rest",
-		How: "The agent is armed with process events on an idle machine. It has no connection to logind. " +
+		How: "The agent listens to process events on an idle machine for two minutes, without a connection to logind. " +
 			"For comparison, a program only keeps its own Node in memory through client-go's typed client.",
-		Columns: []string{"share of one processor", "RSS", "size of the binary"},
+		Columns: []string{"share of one CPU", "RSS", "size of the binary"},
 	}
 	w := b.cluster()
 	file, err := os.Stat(w.Agent)
@@ -38,10 +38,11 @@ func (b bench) idleCost() report.Section {
 	b.Wait(5 * time.Second) // until both are idle
 	rest := b.AtRest(agent.PID(), typed.PID())
 	row := func(what string, r report.Rest, file string) report.Row {
-		return report.Row{What: what, Cells: []string{fmt.Sprintf("%.3f %%", r.Percent), fmt.Sprintf("%.1f MiB", r.RSS), file}}
+		return report.Row{What: what, Cells: []string{fmt.Sprintf("%.2f %%", r.Percent), fmt.Sprintf("%.0f MiB", r.RSS), file}}
 	}
+	s.Result = fmt.Sprintf("The idle agent uses %.2f %% of one CPU and %.0f MiB of memory.", rest[0].Percent, rest[0].RSS)
 	s.Rows = []report.Row{
-		row("agent at rest", rest[0], fmt.Sprintf("%.1f MB", float64(file.Size())/1e6)).Within("< 0.1 %, ≤ 18 MiB", rest[0].Percent < 0.1 && rest[0].RSS <= 18),
+		row("agent at rest", rest[0], fmt.Sprintf("%.0f MB", float64(file.Size())/1e6)).Within("< 0.1 %, ≤ 18 MiB", rest[0].Percent < 0.1 && rest[0].RSS <= 18),
 		row("typed client", rest[1], "–"), // it is a part of this program
 	}
 	return s

@@ -18,11 +18,13 @@ import (
 func (b bench) execToSeen() report.Section {
 	s := report.Section{
 		Title:   "From exec to the match",
-		How:     "The time is measured from the call that starts a process, including the fork, to the match.",
+		How:     "The time is measured from the call that starts a process, including the fork, to the match. Each process starts right after a poll, which is the worst case for polling.",
 		Columns: report.LatencyColumns(),
 	}
 	b.Part("events", func(b report.Bench) {
-		s.Rows = append(s.Rows, report.LatencyRow("proc connector", bench{b}.seen(false, 1000)))
+		all := bench{b}.seen(false, 1000)
+		s.Result = fmt.Sprintf("With the kernel's process events, the agent detects a listed program %s after its start.", report.Time(report.Median(all)))
+		s.Rows = append(s.Rows, report.LatencyRow("proc connector", all))
 	})
 	s.Rows = append(s.Rows, report.LatencyRow("poll every 250 ms", b.seen(true, 100)))
 	return s
@@ -47,8 +49,8 @@ func (b bench) execToAnnotated() report.Section {
 	s := report.Section{
 		Title: "From exec to the stored request",
 		How: "The time is measured from the call that starts a process, including the fork, until a watch of the Node reports the request. Agent, API server and etcd are real. " +
-			fmt.Sprintf("For comparison, one PATCH of the three annotations with the same credential: after a pause of %s, like the agent's, and without a pause. ", pauseBetween) +
-			"The difference between these two is caused by the idle machine. The three take turns, each turn with a new agent.",
+			fmt.Sprintf("For comparison, a client patches the three annotations with the same credential, once after a pause of %s, as the agent does, and once without a pause. ", report.Time(pauseBetween)) +
+			"A request after a pause is slower because the machine has become idle. The three measurements take turns, and each turn starts a new agent.",
 		Columns: report.LatencyColumns(),
 	}
 	w := b.cluster()
@@ -59,7 +61,9 @@ func (b bench) execToAnnotated() report.Section {
 		busy = append(busy, b.patchAlone(w, 0)...)
 		b.OK(w.Clear(b.Ctx))
 	}
-	r := report.LatencyRow("agent, exec to annotated", annotated).Within("p50 ≤ 1.5 × one PATCH after rest", report.Median(annotated) <= report.Median(alone)*3/2)
+	r := report.LatencyRow("agent, exec to annotated", annotated).Within("median ≤ 1.5 × one PATCH after rest", report.Median(annotated) <= report.Median(alone)*3/2)
+	s.Result = fmt.Sprintf("The reclaim request is stored on the Node %s after the program starts, which is %s times as long as a bare PATCH takes.",
+		report.Time(report.Median(annotated)), report.Ratio(report.Median(annotated), report.Median(alone)))
 	s.Rows = []report.Row{r, report.LatencyRow("one PATCH alone, after rest", alone), report.LatencyRow("one PATCH after the other", busy)}
 	s.Plot = report.Percentiles{{Name: "agent, exec to annotated", All: annotated}, {Name: "one PATCH alone, after rest", All: alone}}.Markdown()
 	return s

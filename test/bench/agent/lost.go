@@ -17,8 +17,8 @@ import (
 func (b bench) lostByLifetime() report.Section {
 	s := report.Section{
 		Title: "Short-lived processes that are missed",
-		How: "Matching processes that were not recognised. The lifetime is the argument of sleep; starting and ending the process takes additional time. " +
-			"2 processes at a time, on an otherwise idle machine.",
+		How: "A process is missed if it exits before the agent has read its name. The lifetime is the argument of sleep; starting and ending the process takes additional time. " +
+			"Two processes run at a time, on an otherwise idle machine.",
 		Columns: []string{"missed", "started", "share missed"},
 	}
 	for _, l := range []struct {
@@ -27,8 +27,9 @@ func (b bench) lostByLifetime() report.Section {
 	}{{"0", 5000}, {"0.001", 5000}, {"0.002", 5000}, {"0.005", 20_000}} {
 		n := b.Scaled(l.n)
 		lost := b.countLost(l.seconds, n)
-		r := report.Row{What: "sleep " + l.seconds, Cells: []string{fmt.Sprint(lost), fmt.Sprint(n), fmt.Sprintf("%.3f %%", 100*float64(lost)/float64(n))}}
+		r := report.Row{What: "sleep " + l.seconds, Cells: []string{fmt.Sprint(lost), fmt.Sprint(n), report.Number(100*float64(lost)/float64(n)) + " %"}}
 		if l.seconds == "0.005" {
+			s.Result = fmt.Sprintf("The agent misses %d of %d matching processes that live for only 5 ms.", lost, n)
 			r = r.Within("≤ 0.1 %", lost*1000 <= n)
 		}
 		s.Rows = append(s.Rows, r)

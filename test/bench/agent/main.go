@@ -28,7 +28,7 @@ func main() {
 		case *typed:
 			b.keepNode(flags.Arg(0), flags.Arg(1))
 		default:
-			b.OK(b.Write("What the agent costs, and how quick it is", map[string]func(report.Bench) report.Section{
+			b.OK(b.Write("Agent benchmarks", map[string]func(report.Bench) report.Section{
 				"seen": part(bench.execToSeen), "annotated": part(bench.execToAnnotated), "lost": part(bench.lostByLifetime),
 				"exec": part(bench.cpuPerExec), "poll": part(bench.pollCost), "rest": part(bench.idleCost), "stress": part(bench.stress),
 			}, "seen", "annotated", "lost", "exec", "poll", "rest"))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -20,15 +21,17 @@ const pollRounds = 20
 
 func (b bench) pollCost() report.Section {
 	s := report.Section{
-		Title:   "Processor time of a poll",
-		How:     "One pass over all processes, with names and substrings of which none matches. The three take turns, and each figure is the mean of " + strconv.Itoa(pollRounds) + ".",
+		Title:   "CPU time of a poll",
+		How:     "A poll compares the name and arguments of every process with a list that matches none of them. The three programs take turns, and each figure is the mean of " + strconv.Itoa(pollRounds) + ".",
 		Columns: []string{"agent", "a plain loop with the procfs library", "one pgrep for each list"},
 	}
 	for _, n := range []int{300, 1000, 5000} {
 		costs := b.pollCosts(b.Scaled(n))
+		s.Result = fmt.Sprintf("One poll of %d processes takes %s of CPU time, which is %s times that of a plain loop.",
+			b.Scaled(n), report.Time(costs[0]), report.Ratio(costs[0], costs[1]))
 		r := report.Row{What: strconv.Itoa(b.Scaled(n)) + " processes"}
 		for _, c := range costs {
-			r.Cells = append(r.Cells, report.MS(c))
+			r.Cells = append(r.Cells, report.Time(c))
 		}
 		s.Rows = append(s.Rows, r.Within("≤ 1.25 × the plain loop", costs[0] <= costs[1]*5/4))
 	}
@@ -83,7 +86,7 @@ func (b bench) pgrepPoll() {
 	}
 }
 
-// usage returns the processor time of this process and its children that have ended.
+// usage returns the CPU time of this process and its children that have ended.
 func usage() time.Duration {
 	var total time.Duration
 	for _, who := range []int{unix.RUSAGE_SELF, unix.RUSAGE_CHILDREN} {

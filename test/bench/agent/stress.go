@@ -43,8 +43,10 @@ func (b bench) stress() report.Section {
 	median := func(kib []int) int { return slices.Sorted(slices.Values(kib))[len(kib)/2] }
 	return report.Section{
 		Title: "Under load", Columns: []string{"before", "after"},
-		How: fmt.Sprintf("%.0f execs and a new configuration each second. %d requests, %d of them after an outage of the API server: median %s, longest %s.",
-			rate, len(requests), outages, report.MS(report.Quantile(requests, 0.5)), report.MS(report.Quantile(requests, 1))),
+		Result: fmt.Sprintf("Under load, the agent stores a request after %s in the median, and after %s at most.",
+			report.Time(report.Median(requests)), report.Time(slices.Max(requests))),
+		How: fmt.Sprintf("Each second, %.0f processes start and the configuration changes. Of %d requests, %d follow an outage of the API server.",
+			rate, len(requests), outages),
 		Rows: []report.Row{
 			growthRow("RSS in KiB, median of each half", median(rss[:len(rss)/2]), median(rss[len(rss)/2:]), 2048),
 			growthRow("goroutines", before, agent.Goroutines(), 12),

@@ -23,6 +23,7 @@ func (f fleet) burst() report.Section {
 			peers = append(peers, named(namespace, fmt.Sprint("bare-", round, "-", namespace), n)...)
 		}
 		before, conflictsBefore := f.requests()
+		awaitProfile := f.profile(round)
 		ours = append(ours, f.removeAll(machines, f.annotate))
 		for _, l := range machines {
 			f.awaitPhase(l, v1alpha1.PhaseDisabled) // after its events and final status
@@ -31,25 +32,28 @@ func (f fleet) burst() report.Section {
 		if conflicts += conflictsAfter - conflictsBefore; round == 0 {
 			requests = (after - before) / float64(len(machines))
 		}
+		f.OK(awaitProfile())
 
 		f.OK(each(writers, peers, func(l lent) error { return errors.Join(f.env.Admin.Create(f.Ctx, machineOf(l)), f.register(l)) }))
 		bare = append(bare, f.removeAll(peers, func(l lent) error {
 			return errors.Join(f.env.ChildAdmin.Delete(f.Ctx, nodeOf(l)), f.env.Admin.Delete(f.Ctx, machineOf(l)))
 		}))
 	}
-	row, median, slowest := burstRow("controller, a tenth of all Nodes at once", ours)
-	peer, bareMedian, _ := burstRow("bare deletes of as many Nodes and Machines", bare)
+	row, median, slowest := burstRow("controller", ours)
+	peer, bareMedian, _ := burstRow("bare deletes", bare)
 	return report.Section{
-		Title: "Many at once",
-		How: fmt.Sprintf("A tenth of every cluster's Nodes annotated at once, without pods. The time is measured from the first annotation until a watch "+
+		Title: "Many reclaims at once",
+		Result: fmt.Sprintf("With %d simultaneous reclaims, the last Machine is deleted after %s, which is %s times as long as bare DELETE requests take.",
+			len(ours[0].took), report.Time(median), report.Ratio(median, bareMedian)),
+		How: fmt.Sprintf("A tenth of every cluster's Nodes are annotated at once. The Nodes have no pods. The time is measured from the first annotation until a watch "+
 			"reports that the DELETE of the Machine was accepted. For comparison, a loop deletes the same number of Nodes and Machines that have no "+
 			"ScheduledMachine, with the same number of concurrent requests: %d. The two take turns for %d rounds, and each row shows its median round. "+
 			"Requests are counted in the first round, until the phase is Disabled. One of them copies the hold to an annotation. "+
-			"A single removal also reads and deletes its RemoteMachine. In a burst, these two requests are Cluster API's. It does not run "+
-			"here, so no row has their time.", writers, rounds),
+			"A single removal also reads and deletes its RemoteMachine. In a burst, the controller leaves these two requests to Cluster API, "+
+			"which does not run in this benchmark, so the table excludes them.", writers, rounds),
 		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "last Machine of the slowest round", "machines"},
 		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, and ≤ 5 s", median <= 6*bareMedian && slowest <= 5*time.Second), peer, report.Row{
-			What:  "requests to the management API server for each removal, without the two that are left to Cluster API",
+			What:  "requests to the management API server for each removal",
 			Cells: []string{"", fmt.Sprintf("mean: %.1f requests; %.0f conflicts in all", requests, conflicts), "", "", "", fmt.Sprint(len(ours[0].took))},
 		}.Within("≤ 10, no conflicts", requests <= 10 && conflicts == 0)},
 	}
@@ -77,6 +81,6 @@ func burstRow(what string, all []removals) (_ report.Row, median, slowest time.D
 	slices.SortFunc(all, func(a, b removals) int { return cmp.Compare(a.last(), b.last()) })
 	r, slowest := all[len(all)/2], all[len(all)-1].last()
 	return report.Row{What: what, Cells: []string{
-		report.MS(slices.Min(r.took)), report.MS(report.Median(r.took)), report.MS(r.last()), report.MS(r.sent), report.MS(slowest), fmt.Sprint(len(r.took)),
+		report.Time(slices.Min(r.took)), report.Time(report.Median(r.took)), report.Time(r.last()), report.Time(r.sent), report.Time(slowest), fmt.Sprint(len(r.took)),
 	}}, r.last(), slowest
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os/exec"
+	"slices"
 	"time"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -27,16 +28,18 @@ func endToEnd(parent report.Bench, program string) report.Section {
 	b.OK(b.env.Admin.Create(b.Ctx, testenv.ScheduledMachine(host.Name, "192.0.2.1", ownersProgram)))
 	d := desk{b, host, lent{Namespace: testenv.Namespace, Name: host.Name}}
 	ours, alone := b.Repeat(20, d.startProgram), b.Repeat(5, d.deleteMachine)
-	met := report.Median(ours) <= report.Median(alone)/50 && report.Quantile(ours, 0.99) <= 100*time.Millisecond
+	met := report.Median(ours) <= report.Median(alone)/50 && slices.Max(ours) <= 100*time.Millisecond
 	return report.Section{
-		Title: "From exec to the Node gone",
-		How: fmt.Sprintf("One workstation with %d pods. Agent, controller, both API servers and Cluster API's core manager are real, k0smotron and the kubelet are simulated. "+
+		Title: "From program start to Node deletion",
+		Result: fmt.Sprintf("The Node is deleted %s after the owner starts a listed program, whereas Cluster API alone takes %s to delete it.",
+			report.Time(report.Median(ours)), report.Time(report.Median(alone))),
+		How: fmt.Sprintf("One workstation has %d pods. The agent, the controller, both API servers and Cluster API's core manager are real; k0smotron and the kubelet are simulated. "+
 			"The time is measured from the call that starts a process, including the fork, until a watch reports the deletion of the Node. For comparison, the "+
-			"same Machine is deleted without the controller. Cluster API does not drain it, and its infrastructure is deleted immediately.", podsPerNode),
+			"same Machine is deleted without the controller. Cluster API does not drain the Node, and the infrastructure object is deleted immediately.", podsPerNode),
 		Columns: report.LatencyColumns(),
 		Rows: []report.Row{
-			report.LatencyRow("agent and controller", ours).Within("p50 ≤ 1/50 of Cluster API alone, p99 ≤ 100 ms", met),
-			report.LatencyRow("left to Cluster API alone", alone),
+			report.LatencyRow("agent and controller", ours).Within("median ≤ 1/50 of Cluster API alone, slowest ≤ 100 ms", met),
+			report.LatencyRow("Cluster API alone", alone),
 		},
 	}
 }

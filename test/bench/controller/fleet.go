@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -33,6 +34,10 @@ const (
 type fleet struct {
 	bench
 	byCluster [][]lent
+	// childKubeconfigs has one file for each child cluster.
+	childKubeconfigs []string
+	// profiles is the directory for CPU profiles, or empty.
+	profiles string
 }
 
 // lent names a ScheduledMachine, its Machine and its Node.
@@ -67,19 +72,23 @@ func machineList() *unstructured.UnstructuredList {
 
 func startFleet(b report.Bench, program string, machines int) fleet {
 	f := fleet{bench: start(b, program, nil)}
-	f.addCluster(removalCluster, f.env.Child.Kubeconfig)
+	f.childKubeconfigs = []string{f.addCluster(removalCluster, f.env.Child.Kubeconfig)}
 	for i := range clusters {
 		namespace := fmt.Sprint("team-", i)
-		f.addCluster(namespace, f.startProxy(namespace))
+		f.childKubeconfigs = append(f.childKubeconfigs, f.addCluster(namespace, f.startProxy(namespace)))
 		f.byCluster = append(f.byCluster, named(namespace, fmt.Sprint("ws-", i), max(rounds, f.Scaled(machines/clusters))))
 	}
 	f.lend(slices.Concat(f.byCluster...))
 	return f
 }
 
-func (f fleet) addCluster(namespace string, kubeconfig []byte) {
+// addCluster creates a Cluster, and returns a file with its kubeconfig.
+func (f fleet) addCluster(namespace string, kubeconfig []byte) string {
 	f.OK(f.env.Admin.Create(f.Ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
 	f.OK(stubk0smotron.CreateCluster(f.Ctx, f.env.Admin, types.NamespacedName{Namespace: namespace, Name: childName}, kubeconfig))
+	file := f.env.Child.File(namespace + ".kubeconfig")
+	f.OK(os.WriteFile(file, kubeconfig, 0o600))
+	return file
 }
 
 // lend creates machines, and waits until all are Active and the controller has nothing left to do. It

@@ -26,16 +26,17 @@ func (f fleet) fullNode() report.Section {
 	}
 	return report.Section{
 		Title: "A full Node",
-		How: fmt.Sprintf("%d pods on the Node. The time is measured from the answer to the PATCH of the annotation until watches have reported the deletion "+
-			"timestamp of the last pod and the deletion of the Node. For comparison, on Nodes with the same pods: one list and %d concurrent DELETEs in a loop, in turns with the controller, and "+
-			"kubectl, which does not delete the Node.", podsPerNode, parallelDeletes),
+		Result: fmt.Sprintf("The controller deletes a Node and its %d pods in %s, which is %s times as long as bare DELETE requests take.",
+			podsPerNode, report.Time(report.Median(ours)), report.Ratio(report.Median(ours), report.Median(bare))),
+		How: fmt.Sprintf("The time starts when the API server has stored the reclaim request. It ends when watches have reported the deletion of the Node and "+
+			"the deletion timestamp of the last pod. For comparison, a loop lists the pods of an identical Node and deletes them with %d concurrent requests. "+
+			"The loop and the controller take turns. `kubectl drain` deletes only the pods. No kubelet runs.", parallelDeletes),
 		Columns: report.LatencyColumns(),
 		Rows: []report.Row{
-			report.LatencyRow("controller, a full Node", ours).Within("p50 ≤ 2 × bare deletes", report.Median(ours) <= 2*report.Median(bare)),
-			report.LatencyRow("bare parallel deletes", bare),
+			report.LatencyRow("controller", ours).Within("median ≤ 2 × bare deletes", report.Median(ours) <= 2*report.Median(bare)),
+			report.LatencyRow("bare deletes", bare),
 			report.LatencyRow("`kubectl drain --disable-eviction --force --grace-period=0`", []time.Duration{f.removeBare(f.drain)}),
 		},
-		Plot: report.Percentiles{{Name: "controller", All: ours}, {Name: "bare parallel deletes", All: bare}}.Markdown(),
 	}
 }
 
@@ -85,15 +86,17 @@ func (f fleet) fullNodes() report.Section {
 		f.OK(each(writers, peers, f.register))
 		bare = append(bare, f.removeAtOnce(peers, f.bareDeletes))
 	}
-	row, median := medianRound("controller, full Nodes at once", ours)
-	peer, bareMedian := medianRound("bare deletes of full Nodes at once", bare)
+	row, median := medianRound("controller", ours)
+	peer, bareMedian := medianRound("bare deletes", bare)
 	return report.Section{
-		Title: "Full Nodes at once",
-		How: fmt.Sprintf("%d Nodes of one child cluster with %d pods each, annotated at once. The time is measured from the first annotation until a watch "+
+		Title: "Many full Nodes at once",
+		Result: fmt.Sprintf("When %d full Nodes are reclaimed at once, half of them are deleted within %s, compared with %s for bare DELETE requests.",
+			n, report.Time(median), report.Time(bareMedian)),
+		How: fmt.Sprintf("%d Nodes of one child cluster with %d pods each are annotated at once. The time is measured from the first annotation until a watch "+
 			"reports the deletion of the Node. For comparison, a loop deletes the same number of Nodes with their pods. The two take turns for %d "+
-			"rounds, and each row shows the round whose p50 is the median.", n, podsPerNode, rounds),
-		Columns: append(report.LatencyColumns(), "p50 of each round"),
-		Rows:    []report.Row{row.Within("p50 ≤ bare deletes", median <= bareMedian), peer},
+			"rounds, and each row shows the middle round by its median.", n, podsPerNode, rounds),
+		Columns: append(report.LatencyColumns(), "median of each round"),
+		Rows:    []report.Row{row.Within("median ≤ bare deletes", median <= bareMedian), peer},
 	}
 }
 
@@ -101,7 +104,7 @@ func (f fleet) fullNodes() report.Section {
 func medianRound(what string, all [][]time.Duration) (report.Row, time.Duration) {
 	var medians []string
 	for _, round := range all {
-		medians = append(medians, report.MS(report.Median(round)))
+		medians = append(medians, report.Time(report.Median(round)))
 	}
 	sorted := slices.SortedFunc(slices.Values(all), func(a, b []time.Duration) int { return cmp.Compare(report.Median(a), report.Median(b)) })
 	middle := sorted[len(sorted)/2]

@@ -1,6 +1,6 @@
 // Command controller measures the controller's resources at rest and its latency, and compares both
 // with other programs in the same run. It writes the results to docs/benchmarks/controller.md, and
-// fails if a budget is missed. It needs an idle machine.
+// fails if a budget is missed. It waits until the machine is idle.
 //
 // The controller runs as a process of its own, with real API servers. The end-to-end time of a
 // single workstation is measured with package testenv. All other sections use a thousand machines
@@ -34,18 +34,25 @@ func main() {
 	flags := flag.NewFlagSet("controller", flag.ExitOnError)
 	program := flags.String("controller", "", "the program to measure; default: built from ./controller")
 	machines := flags.Int("machines", 1000, "ScheduledMachines of the fleet, which all parts but exec use")
+	profiles := flags.String("profiles", "", "existing directory for CPU profiles of the management API server during each burst")
+	informers := flags.String("informers", "", "run the peer at rest with this kubeconfig; the arguments are those of the child clusters")
 	report.Main("controller", flags, func(b report.Bench) {
+		if *informers != "" {
+			runInformers(b, *informers, flags.Args())
+			return
+		}
 		var shared fleet
 		onFleet := func(measure func(fleet) report.Section) func(report.Bench) report.Section {
 			return func(part report.Bench) report.Section {
 				if shared.env == nil {
 					shared = startFleet(b, *program, *machines)
+					shared.profiles = *profiles
 				}
 				shared.T = part.T
 				return measure(shared)
 			}
 		}
-		b.OK(b.Write("What the controller costs, and how quick it is", map[string]func(report.Bench) report.Section{
+		b.OK(b.Write("Controller benchmarks", map[string]func(report.Bench) report.Section{
 			"exec": func(part report.Bench) report.Section { return endToEnd(part, *program) },
 			"rest": onFleet(fleet.atRest), "burst": onFleet(fleet.burst), "node": onFleet(fleet.fullNode), "nodes": onFleet(fleet.fullNodes),
 		}, "exec", "rest", "burst", "node", "nodes"))

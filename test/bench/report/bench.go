@@ -3,18 +3,15 @@ package report
 import (
 	"context"
 	"flag"
-	"fmt"
 	"os"
 	"os/signal"
 	"regexp"
-	"runtime"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/require"
-	"golang.org/x/sys/unix"
 )
 
 // Bench is a benchmark or a part of it. It runs as a test, so it ends at its first error, and its
@@ -32,7 +29,7 @@ type Bench struct {
 func Main(name string, flags *flag.FlagSet, run func(Bench)) {
 	var b Bench
 	flags.StringVar(&b.out, "out", "docs/benchmarks/"+name+".md", "file to write")
-	flags.Float64Var(&b.scale, "scale", 1, "how much to measure; below 1 is a trial run")
+	flags.Float64Var(&b.scale, "scale", 1, "how much to measure; below 1 is a trial run, which does not wait for an idle machine")
 	flags.StringVar(&b.only, "only", "", "measure and print only these parts, separated by commas; \"list\" names them")
 	_ = flags.Parse(os.Args[1:]) // it exits
 	os.Args = os.Args[:1]        // package testing has flags of its own
@@ -120,17 +117,4 @@ func Receive[T any](b Bench, what string, from <-chan T) (value T) {
 	}
 	require.True(b, received, "waiting for %s", what)
 	return value
-}
-
-func describeMachine(t testing.TB) string {
-	var name unix.Utsname
-	require.NoError(t, unix.Uname(&name))
-	proc, err := procfs.NewDefaultFS()
-	require.NoError(t, err)
-	processors, err := proc.CPUInfo()
-	require.NoError(t, err)
-	load, err := proc.LoadAvg()
-	require.NoError(t, err)
-	return fmt.Sprintf("Measured on %d × %s, Linux %s, %s, GOMAXPROCS %d; load average before: %.2f, %.2f, %.2f.", runtime.NumCPU(), processors[0].ModelName,
-		unix.ByteSliceToString(name.Release[:]), runtime.Version(), runtime.GOMAXPROCS(0), load.Load1, load.Load5, load.Load15)
 }

@@ -34,9 +34,9 @@ func (p Percentiles) Markdown() string {
 	for _, c := range p {
 		fmt.Fprintf(&b, "  line [")
 		for i := 5; i <= 95; i += 5 {
-			fmt.Fprintf(&b, "%.2f, ", inMS(Quantile(c.All, float64(i)/100)))
+			fmt.Fprintf(&b, "%s, ", Number(inMS(Quantile(c.All, float64(i)/100))))
 		}
-		fmt.Fprintf(&b, "%.2f]\n", inMS(Quantile(c.All, 0.99)))
+		fmt.Fprintf(&b, "%s]\n", Number(inMS(Quantile(c.All, 0.99))))
 	}
 	b.WriteString("```\n")
 	return b.String()

@@ -16,14 +16,17 @@ import (
 )
 
 // legend explains the terms that all pages use.
-const legend = "99 % of the samples take at most the time *p99*. A *budget* is the project's target; rows without one\n" +
-	"are for comparison. *RSS* is resident memory."
+const legend = "A *budget* is the project's target, and rows without a budget are for comparison. Absolute times vary between " +
+	"runs, so most budgets are ratios within one run. *RSS* is resident memory."
 
-// Section is a table with a title.
+// tailSamples is the least number of samples for which a p99 is shown.
+const tailSamples = 100
+
+// Section is a result in one sentence, its table, and the method.
 type Section struct {
-	Title, How string
-	Columns    []string
-	Rows       []Row
+	Title, Result, How string
+	Columns            []string
+	Rows               []Row
 	// Plot follows the table.
 	Plot string
 }
@@ -51,7 +54,9 @@ type Page struct {
 // NewPage begins the page of `make bench-<name>`. Call it before the measurements, because it has the
 // load average.
 func NewPage(t testing.TB, name, title string) *Page {
-	return &Page{text: "<!-- Written by `make bench-" + name + "`. -->\n# " + title + "\n\n" + describeMachine(t) + "\n\n" + legend + "\n"}
+	command := "`make bench-" + name + "`"
+	about := wrap("Measured with " + command + " on " + describeMachine(t) + "\n\n" + legend)
+	return &Page{text: "<!-- Written by " + command + ". -->\n# " + title + "\n\n" + about + "\n"}
 }
 
 // Add appends a section and prints it.
@@ -79,6 +84,9 @@ func (b Bench) Write(title string, parts map[string]func(Bench) Section, order .
 			return fmt.Errorf("-only takes some of %s", strings.Join(slices.Sorted(maps.Keys(parts)), ","))
 		}
 	}
+	if b.scale >= 1 {
+		AwaitIdle(b.Ctx, b)
+	}
 	page := NewPage(b, b.Name(), title)
 	for _, name := range order {
 		b.Part(name, func(b Bench) { page.Add(parts[name](b)) })
@@ -88,7 +96,7 @@ func (b Bench) Write(title string, parts map[string]func(Bench) Section, order .
 
 func (s Section) markdown() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "## %s\n%s\n\n| what is measured | %s | budget |\n|---|%s---|\n", s.Title, s.How, strings.Join(s.Columns, " | "),
+	fmt.Fprintf(&b, "## %s\n%s\n\n| what is measured | %s | budget |\n|---|%s---|\n", s.Title, wrap(s.Result), strings.Join(s.Columns, " | "),
 		strings.Repeat("---|", len(s.Columns)))
 	for _, r := range s.Rows {
 		budget := r.Budget
@@ -97,7 +105,7 @@ func (s Section) markdown() string {
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", r.What, strings.Join(r.Cells, " | "), budget)
 	}
-	b.WriteString(s.Plot)
+	b.WriteString(s.Plot + "\n" + wrap("**Method.** "+s.How) + "\n")
 	return b.String()
 }
 
@@ -110,22 +118,16 @@ func Quantile(d []time.Duration, q float64) time.Duration {
 }
 
 // LatencyColumns returns the column heads for LatencyRow.
-func LatencyColumns() []string { return []string{"median (p50)", "p99", "slowest", "samples"} }
+func LatencyColumns() []string { return []string{"median", "slowest", "samples"} }
 
-// LatencyRow returns a row with LatencyColumns.
+// LatencyRow returns a row with LatencyColumns. It includes the p99 if there are enough samples.
 func LatencyRow(what string, all []time.Duration) Row {
-	return Row{What: what, Cells: []string{
-		MS(Quantile(all, 0.5)), MS(Quantile(all, 0.99)), MS(Quantile(all, 1)), fmt.Sprint(len(all)),
-	}}
+	slowest := Time(slices.Max(all))
+	if len(all) >= tailSamples {
+		slowest += " (p99: " + Time(Quantile(all, 0.99)) + ")"
+	}
+	return Row{What: what, Cells: []string{Time(Median(all)), slowest, fmt.Sprint(len(all))}}
 }
 
 // Median is Quantile for 0.5.
 func Median(d []time.Duration) time.Duration { return Quantile(d, 0.5) }
-
-func inMS(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
-
-// MS formats a duration in milliseconds.
-func MS(d time.Duration) string { return fmt.Sprintf("%.2f ms", inMS(d)) }
-
-// US formats a duration in microseconds.
-func US(d time.Duration) string { return fmt.Sprintf("%.1f µs", float64(d)/float64(time.Microsecond)) }
