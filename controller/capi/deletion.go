@@ -3,6 +3,7 @@ package capi
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,6 +26,8 @@ const (
 	AwaitingMachine = "Waiting for the Machine to be deleted"
 	// Resume is how a user ends a pause.
 	Resume = "It continues when spec.paused is not true and the annotation cluster.x-k8s.io/paused is removed"
+	// machineFinalizer is the finalizer that Cluster API removes when its part of a deletion is done.
+	machineFinalizer = "machine.cluster.x-k8s.io"
 )
 
 // Holdup is the reason and message of the condition ShuttingDown for a deleted Machine that still
@@ -53,6 +56,9 @@ func ExplainDeletion(sm *v1alpha1.ScheduledMachine, machine, cluster, infrastruc
 	case infrastructure != nil && infrastructure.GetDeletionTimestamp() != nil && len(infrastructure.GetFinalizers()) > 0:
 		return stuck(v1alpha1.ReasonInfrastructureStuck, "%s %s still has the finalizer %s: %s. To abandon the host without cleaning it: %s",
 			infrastructure.GetKind(), infrastructure.GetName(), strings.Join(infrastructure.GetFinalizers(), ", "), stuckReason(machine), DropFinalizers(infrastructure))
+	case len(machine.GetFinalizers()) > 0 && !slices.Contains(machine.GetFinalizers(), machineFinalizer):
+		return stuck(v1alpha1.ReasonMachineDeleting, AwaitingMachine+": it still has the finalizer %s, which the client that set it has to remove",
+			strings.Join(machine.GetFinalizers(), ", "))
 	}
 	return Holdup{Reason: v1alpha1.ReasonMachineDeleting, Message: progress(sm, machine, deletion)}
 }

@@ -15,9 +15,9 @@ import (
 // failureTimeout limits the writes after a failed reconcile, because they delay the retry.
 const failureTimeout = 3 * time.Second
 
-// handleFailure follows a failed reconcile of a recorded removal. It copies the hold, and reports an
-// error that persists. The event and the metric do not depend on the status, which may be what
-// cannot be written.
+// handleFailure follows a failed reconcile of a recorded removal or of the kill switch. It copies the
+// hold, and reports an error that persists. The event and the metric do not depend on the status,
+// which may be what cannot be written.
 func (r *Reconciler) handleFailure(ctx context.Context, cached *v1alpha1.ScheduledMachine, cause error) error {
 	name := client.ObjectKeyFromObject(cached)
 	series := r.failures.Of(name).With(cause, r.Now())

@@ -121,7 +121,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	defer cancel()
 	s := r.scope(attempt, sm)
 	result, err := r.reconcile(attempt, s)
-	if err != nil && s.recorded {
+	if ownsStatus := s.recorded || sm.Spec.KillSwitch; err != nil && ownsStatus {
 		return ctrl.Result{}, errors.Join(err, r.handleFailure(ctx, sm, err))
 	}
 	r.failures.Forget(r.Metrics, req.NamespacedName)

@@ -174,6 +174,26 @@ func TestVerdict_EndsWhenTheHostIsRepaired(t *testing.T) {
 	})
 }
 
+func TestVerdict_NamesTheFinalizerThatStays(t *testing.T) {
+	eachLent(t, specNoGrace, map[string]string{"schedule": specClosed, "kill switch": specKill}, func(_ *testing.T, d desk, spec string) {
+		d.keepMachine().spec(spec)
+		d.awaitCondition("ShuttingDown=True/MachineDeleting", "example.org/stays")
+	})
+}
+
+func TestKillSwitch_ThatCannotBeRecordedHasAnEventAndAnAlert(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d desk) {
+		stop := failWith(d.w, "patch ScheduledMachine/status", 0, webhookDown)
+		d.spec(specKill)
+		d.w.Pass(2 * time.Minute)
+		require.Equal(t, 1.0, d.w.Metric(failing))
+		d.requireEvents(1, v1alpha1.ReasonAPIError)
+		stop()
+		d.awaitOut(v1alpha1.PhaseTerminated)
+		require.Zero(t, d.w.Metric(failing))
+	})
+}
+
 func TestWaitingOwner_IsInTheMessageColumn(t *testing.T) {
 	sim.Run(t, sim.Options{Flags: sim.Flags{SuspendEject: true}}, func(t *testing.T, w *sim.World) {
 		d := desk{w.Lent("ws-1"), t, w}
