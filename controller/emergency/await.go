@@ -128,7 +128,7 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 	}
 	kubelet, err := version.ParseGeneric(node.KubeletVersion)
 	stalls := err == nil && kubelet.LessThan(version.MajorMinor(1, 37))
-	if !stalls || r.hostKillsPods(ctx, s) || !r.awaitsPods(s) {
+	if !stalls || r.hostKillsPods(ctx, s) || !r.kubeletNeedsTime(s) {
 		return 0, nil
 	}
 	if s.cleared() != nil || s.podsAlive > 0 {

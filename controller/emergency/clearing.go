@@ -77,9 +77,9 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 	}
 }
 
-// awaitsPods reports whether the kubelet gets more time to kill the pods. If it does, the requests
+// kubeletNeedsTime reports whether to wait for the kubelet to kill the pods. If so, the requests
 // of startClearing have ended.
-func (r *Reconciler) awaitsPods(s *scope) bool {
+func (r *Reconciler) kubeletNeedsTime(s *scope) bool {
 	if !s.onChild() {
 		return false
 	}
