@@ -46,7 +46,7 @@ func incidents() []incident {
 		incident{name: "the agent's image cannot be pulled", early: true}.with(sim.NoAgentImage),
 		incident{name: "the agent never starts, or finds no credential", early: true}.with(sim.AgentDead),
 		incident{name: "the agent dies while pods run"}.with(sim.AgentDead),
-		{name: "the list gets a forbidden entry and 200 more", each: do(addBadEntries)},
+		{name: "the list gets one invalid entry and 200 additional entries", each: do(addBadEntries)},
 		{name: "a lost management cluster has left its ConfigMaps", early: true, each: leaveConfigMap},
 		{name: "a second ScheduledMachine has the same address", each: addTwin, repair: deleteTwin},
 		{name: "the child cluster is restored from a backup", strike: restoreChild},
