@@ -120,10 +120,13 @@ func TestCleanUp_RaisesWeightOfKilledPodsOnlyWithinItsSlice(t *testing.T) {
 		h.write(t, unitPath, strings.Replace(h.read(t, unitPath), "--cgroup-root=/lent", "--cgroup-root="+root, 1))
 		h.write(t, shares, "2\n")
 		h.write(t, idle, "1\n")
+		weight := strings.Replace(shares, "shares", "weight", 1)
+		h.write(t, weight, "1\n")
 		h.write(t, "sys/fs/cgroup/cpu"+root+"/kubepods/cgroup.procs", "4194305\n") // above the highest PID
 		h.cleanUp(t, "ws-1")
 		require.Equal(t, root != "/", h.read(t, idle) == "0\n", root)
 		require.Equal(t, want, h.read(t, shares), root)
+		require.Equal(t, root != "/", h.read(t, weight) == "10000\n", root)
 	}
 }
 

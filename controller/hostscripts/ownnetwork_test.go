@@ -26,7 +26,7 @@ func TestOwnNetwork_LeavesNetworkOfHostAlone(t *testing.T) {
 		h.write(t, path, content)
 	}
 	h.logged(t, "nft", nftWithNativeChain("ip"))
-	for _, program := range []string{"ip", "iptables", "ip6tables", "xtables-nft-multi", "ipset", "ss"} {
+	for _, program := range []string{"ip", "iptables", "ip6tables", "xtables-nft-multi", "ipset", "ss", "rmmod"} {
 		h.logged(t, program, "")
 	}
 	status, output := h.joinAs(t, Join{Isolation: "Full", KubeletPort: "10250"})
@@ -43,6 +43,7 @@ func TestOwnNetwork_LeavesNetworkOfHostAlone(t *testing.T) {
 	h.write(t, reboot, "10\n")    // by the kubelet
 	h.cleanUp(t, "ws-1")
 	require.Equal(t, "1\n0\n", h.read(t, forwarding)+h.read(t, reboot))
+	require.Contains(t, h.read(t, "calls"), "rmmod br_netfilter")
 	require.NotRegexp(t, `(?m)^(nft|ip|xtables|ss)`, h.read(t, "calls"))
 }
 

@@ -69,3 +69,24 @@ func TestProtect_TurnsOffIPv6OnlyOnPortsOfPods(t *testing.T) {
 		}
 	})
 }
+
+func TestCleanUp_LeavesNetworkToK0sControllerOfOwner(t *testing.T) {
+	t.Parallel()
+	const forwarding = "proc/sys/net/ipv4/conf/all/forwarding"
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.write(t, forwarding, "0\n")
+	h.lend(t, Join{})
+	h.write(t, forwarding, "1\n")
+	h.touch(t, "etc/systemd/system/k0scontroller.service")
+	h.program(t, "systemctl", `[ "$2" != is-active ]`)
+	h.cleanUp(t, "ws-1")
+	require.Equal(t, "1\n", h.read(t, forwarding))
+}
+
+func TestJoin_AcceptsRulesOfLegacyIptables(t *testing.T) {
+	t.Parallel()
+	h := newHost(t, os.Getenv("PATH"))
+	h.program(t, "iptables-save", `if [ "$1" = --version ]; then echo 'v1.8.4 (legacy)'; else echo '-A INPUT -j DROP'; fi`)
+	status, output := h.joinAs(t, Join{})
+	require.Zero(t, status, output)
+}

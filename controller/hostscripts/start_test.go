@@ -59,3 +59,16 @@ func TestStart_ExitStatusIsCauseOfFailure(t *testing.T) {
 		})
 	}
 }
+
+func TestStart_ProbesAPIServerFromTheNetworkOfK0s(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, "/usr/bin:/bin")
+	h.write(t, ownNetworkPath, ownNetwork)
+	h.lend(t, Join{})
+	h.touch(t, "var/lib/k0s/kubelet.conf")
+	h.sh(t, "-c", `echo '  server: https://192.0.2.1' | gzip | base64 >"$0/etc/k0s.token"`, h.root)
+	h.program(t, "curl", "") // the host itself reaches the server
+	h.program(t, "nsenter", "exit 7")
+	status, output := h.sh(t, h.root+"/var/lib/5spot-host/start.sh", "k0s", h.root)
+	require.Equal(t, StatusNoAPIServer, status, output)
+}
