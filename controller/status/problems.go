@@ -95,6 +95,8 @@ func (m machine) stuck() *Problem {
 		}
 	case !repeats(v1alpha1.ConditionReady):
 		return m.stuckWithoutRecord()
+	case wait.Reason == v1alpha1.ReasonAddressInUse: // a handover between two machines is not recorded
+		return problem(wait.Reason, "another machine uses the host", wait)
 	case m.lasts(wait, progressTimeout) && !m.isBeingRepaired():
 		return m.describeWait(wait)
 	}
@@ -110,8 +112,6 @@ func (m machine) describeWait(wait metav1.Condition) *Problem {
 	switch {
 	case m.is(v1alpha1.ConditionShuttingDown):
 		return isNotRemoved(wait)
-	case wait.Reason == v1alpha1.ReasonAddressInUse:
-		return problem(wait.Reason, "another machine uses the host", wait)
 	case wait.Reason == v1alpha1.ReasonHostUnfit, wait.Reason == v1alpha1.ReasonWaitingForInfrastructure:
 		return problem(wait.Reason, "does not join: "+wait.Message, wait) // these reasons have many causes
 	}

@@ -63,6 +63,10 @@ func TestNeedsPerson_NamesTheWaitingOwnerFirst(t *testing.T) {
 	assert.Equal(t, "ReclaimWaiting", reasonAfter(statusWith("Ready/False/NameTaken ReclaimWaiting/True/ReclaimWaiting"), 0))
 }
 
+func TestNeedsPerson_ReportsAnAddressInUseAtOnce(t *testing.T) {
+	assert.Equal(t, "AddressInUse", reasonAfter(statusWith("Ready/False/NoMachine AwaitingProgress/True/AddressInUse"), 0))
+}
+
 func TestNeedsPerson_IgnoresAWaitFromBeforeADowngrade(t *testing.T) {
 	status := statusWith("Ready/False/HostRefuses AwaitingProgress/True/HostUnfit")
 	status.Conditions[0].Message = "A program of spec.killIfCommands runs on the host"
