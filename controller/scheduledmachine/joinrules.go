@@ -33,12 +33,23 @@ func (s *scope) joinBan() ban {
 		return ban{message: "Cluster " + cluster + " is being deleted; no Machine is created for it"}
 	case s.paused():
 		return ban{message: s.pausedMessage("no machine is created"), keepsMachine: true}
+	case s.wouldShareNetwork():
+		return ban{message: "spec.hostNetworking is now Dedicated, and the Machine would join in the host's network"}
 	case s.machine == nil && s.fault != nil:
 		return ban{message: s.fault.Error()}
 	case s.machine == nil && replacement.reason == v1alpha1.ReasonBackingOff:
 		return ban{message: replacement.message}
 	}
 	return ban{}
+}
+
+// wouldShareNetwork reports whether a Machine that has not joined lacks the dedicated IP of the spec.
+// Such a Machine must go even if no new one can be created yet.
+func (s *scope) wouldShareNetwork() bool {
+	if s.machine == nil || isSetUp(s.machine) {
+		return false
+	}
+	return s.sm.Spec.HostNetworking == v1alpha1.HostNetworkingDedicated && s.machine.GetLabels()[v1alpha1.MACAddressLabel] == ""
 }
 
 // awaitPermission delays the creation of a Machine during a ban.

@@ -6,7 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
 func TestJoinBan_WithdrawsOnlyAMachineThatCanBeRemovedAndHasNotJoined(t *testing.T) {
@@ -28,5 +30,32 @@ func TestJoinBan_WithdrawsOnlyAMachineThatCanBeRemovedAndHasNotJoined(t *testing
 		s.cluster, s.machine = capi.EmptyCluster(capi.V1Beta2), capi.EmptyMachine(capi.V1Beta2)
 		tt.change(s)
 		require.Equal(t, tt.withdrawn, s.facts().withdrawn, name)
+	}
+}
+
+func TestJoinBan_RemovesAWaitingMachineThatLacksTheDedicatedIP(t *testing.T) {
+	for name, test := range map[string]struct {
+		bootstrap string
+		replaced  bool
+	}{
+		"valid":   {`{}`, true},
+		"invalid": {`{"args":["--cri-socket=remote:/run/crio.sock"]}`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newFixture(t)
+			d.reconcile()
+			d.refuse(hostscripts.StatusProgramRuns)
+			sm := d.stored()
+			sm.Generation++
+			sm.Spec.HostNetworking, sm.Spec.BootstrapSpec.Spec.Raw = v1alpha1.HostNetworkingDedicated, []byte(test.bootstrap)
+			d.management.Put(sm)
+			for range 4 {
+				d.reconcile()
+			}
+			require.Equal(t, test.replaced, d.machine() != nil)
+			if test.replaced {
+				require.Contains(t, d.machine().GetLabels(), v1alpha1.MACAddressLabel)
+			}
+		})
 	}
 }
