@@ -55,6 +55,9 @@ func rewrittenFilters(sm *v1alpha1.ScheduledMachine, daemonSets []appsv1.DaemonS
 	if declared, valid := declaredFamilies(sm); valid {
 		return declared
 	}
+	if sm.Annotations[v1alpha1.KubeRouterAnnotation] != "" {
+		return families{ipv4: true, ipv6: true} // mistyped; it may announce a kube-router
+	}
 	complete := slices.ContainsFunc(daemonSets, func(d appsv1.DaemonSet) bool { return now.Sub(d.CreationTimestamp.Time) > manifestsDelay })
 	return families{ipv4: !complete, ipv6: !complete}
 }
@@ -76,7 +79,7 @@ func kubeRouterIn(daemonSets []appsv1.DaemonSet) (enabled families, found bool) 
 // mayBeOn returns the last value of a boolean flag. A value from a variable counts as true.
 func mayBeOn(words []string, flag string, byDefault bool) bool {
 	for _, word := range slices.Backward(words) {
-		if name, value, _ := strings.Cut(word, "="); name == flag {
+		if name, value, _ := strings.Cut(strings.Trim(word, `"'`), "="); name == flag {
 			on, err := strconv.ParseBool(value)
 			return on || err != nil
 		}

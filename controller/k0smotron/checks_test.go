@@ -43,6 +43,8 @@ func TestSkippedChecks(t *testing.T) {
 		"declared in advance": {runs("calico-node", time.Hour), "dual-stack", ""},
 		"declared wrongly":    {runs("kube-router", time.Hour), "none", "ip6-filter"},
 		"mistyped":            {Child{}, "non", ""},
+		"mistyped in advance": {runs("calico-node", time.Hour), "ipv4,ipv6", ""},
+		"quoted for a shell":  {runs("kube-router", time.Hour, `exec kube-router "--enable-ipv6=true"`), "", ""},
 		"own thresholds":      {profile(`{"evictionHard":{"nodefs.available":"1%"}}`), "", "disk"},
 		"stock profile":       {profile(`{"evictionPressureTransitionPeriod":"0s"}`), "", ""},
 	} {

@@ -15,6 +15,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -58,4 +59,17 @@ func skipsMoreChecks(ctx context.Context, s *scope) bool {
 	}
 	recorded := strings.Fields(s.machine.GetAnnotations()[v1alpha1.SkippedChecksAnnotation])
 	return slices.ContainsFunc(skippedChecks(ctx, s), func(check string) bool { return !slices.Contains(recorded, check) })
+}
+
+// skipsDeclaredCheck reports whether the Machine skips a test of the firewall that KubeRouterAnnotation
+// now asks for. The child cluster can overrule the annotation, and is only read if the two differ.
+func skipsDeclaredCheck(ctx context.Context, s *scope) bool {
+	if s.sm.Annotations[v1alpha1.KubeRouterAnnotation] == "" {
+		return false
+	}
+	recorded := strings.Fields(s.machine.GetAnnotations()[v1alpha1.SkippedChecksAnnotation])
+	exceeds := func(allowed []string) bool {
+		return slices.ContainsFunc(recorded, func(check string) bool { return check != hostscripts.CheckDisk && !slices.Contains(allowed, check) })
+	}
+	return exceeds(k0smotron.SkippedChecks(s.sm, k0smotron.Child{}, s.now)) && exceeds(skippedChecks(ctx, s))
 }

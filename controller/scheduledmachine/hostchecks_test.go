@@ -57,3 +57,21 @@ func TestJoin_StartsOverWhenAFailedCheckNoLongerApplies(t *testing.T) {
 		})
 	}
 }
+
+func TestJoin_StartsOverWhenASkippedCheckIsDeclared(t *testing.T) {
+	d := newFixture(t)
+	declare := func(families string) {
+		sm := d.stored()
+		metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1alpha1.KubeRouterAnnotation, families)
+		d.management.Put(sm)
+		d.reconcile()
+	}
+	declare("none")
+	d.refuse(hostscripts.StatusProgramRuns)
+	d.reconcile()
+	require.NotNil(t, d.machine(), "nothing has changed")
+	declare("ipv4")
+	require.Nil(t, d.machine(), "the host would join untested when the program ends")
+	d.reconcile()
+	require.Equal(t, hostscripts.CheckIPv6Filter, d.machine().GetAnnotations()[v1alpha1.SkippedChecksAnnotation])
+}
