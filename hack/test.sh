@@ -67,10 +67,10 @@ quick_with_bats() {
   await $!
 }
 
-# The tests of hostscripts are left out, because they spend their time in shell scripts.
+# Two packages are left out, because their tests take minutes and their code has no goroutines.
 race() {
   local packages=("$@")
-  (($#)) || mapfile -t packages < <(go list ./test/scenarios ./agent/... ./controller/... | grep -v '/hostscripts$')
+  (($#)) || mapfile -t packages < <(go list ./test/scenarios ./agent/... ./controller/... | grep -vE '/(hostscripts|schedule)$')
   echo "Compiling and running the tests with the race detector. Each package prints a line when it ends."
   CGO_ENABLED=1 run pkgname -race "${packages[@]}"
 }
