@@ -144,21 +144,29 @@ func data(join Join, config reclaim.Config) string {
 	write("k0s-directory", join.Directories...)
 	write("skip-check", join.SkippedChecks...)
 	write("port", join.KubeletPort)
-	writeIf := func(set bool, kind, value string) {
-		if set {
-			write(kind, value)
-		}
+	if !join.PortInProfile {
+		write("free-port", join.KubeletPort)
 	}
-	writeIf(!join.PortInProfile, "free-port", join.KubeletPort)
-	writeIf(join.OwnDiskThresholds, "disk-thresholds", "own")
-	writeIf(join.ExternalRuntime, "runtime", "external")
-	writeIf(join.LendWhileLocked, "desk", "lend-while-locked")
-	writeIf(join.ControllerCleansUp, "clean-up", "controller")
-	writeIf(join.Idle, "priority", "idle")
-	writeIf(join.StandardKubeletDirectory, "kubelet-directory", "standard")
+	b.WriteString(switches(join))
 	write("command", config.MatchCommands...)
 	write("argv", config.MatchArgvSubstrings...)
 	return b.String()
+}
+
+// switches returns the lines of data whose value is fixed.
+func switches(join Join) (lines string) {
+	add := func(set bool, line string) {
+		if set {
+			lines += line + "\n"
+		}
+	}
+	add(join.OwnDiskThresholds, "disk-thresholds own")
+	add(join.ExternalRuntime, "runtime external")
+	add(join.LendWhileLocked, "desk lend-while-locked")
+	add(join.ControllerCleansUp, "clean-up controller")
+	add(join.Idle, "priority idle")
+	add(join.StandardKubeletDirectory, "kubelet-directory standard")
+	return lines
 }
 
 // CleanUpCommands returns the commands that remove the cluster from the host of a Machine. They

@@ -41,7 +41,8 @@ func TestFromEnvironment_IgnoresVersion(t *testing.T) {
 }
 
 func TestLogLevel_FiltersLines(t *testing.T) {
-	for level, lines := range map[string]int{"": 2, "info": 2, "debug": 3, " 'DEBUG'\r": 3, "error": 1} {
+	const pasted = " 'DEBUG'\r"
+	for level, lines := range map[string]int{"": 2, "info": 2, "debug": 3, pasted: 3, "error": 1} {
 		for _, format := range []string{"text", "json"} {
 			var out strings.Builder
 			var flags pflag.FlagSet
