@@ -19,6 +19,9 @@ import (
 
 // informers keep a replica's memory of one server, and call handlers when it changes.
 type informers struct {
+	// mu guards the Reader, as in a real informer cache. A goroutine of the controller that wakes from
+	// its own timer is not synchronized with the loop.
+	mu sync.RWMutex
 	apiserver.Reader
 	replica *Replica
 	// last is when the latest event of a kind is due: a watch keeps their order.
@@ -30,6 +33,18 @@ type informers struct {
 func (r *Replica) newInformers(from *apiserver.Server, received func(apiserver.Change)) *informers {
 	memory := apiserver.Reader{Tables: from.Tables.Clone(), Scheme: from.Scheme}
 	return &informers{Reader: memory, replica: r, last: map[schema.GroupKind]time.Time{}, received: received}
+}
+
+func (i *informers) Get(ctx context.Context, key types.NamespacedName, into client.Object, opts ...client.GetOption) error {
+	i.mu.RLock()
+	defer i.mu.RUnlock()
+	return i.Reader.Get(ctx, key, into, opts...)
+}
+
+func (i *informers) List(ctx context.Context, into client.ObjectList, opts ...client.ListOption) error {
+	i.mu.RLock()
+	defer i.mu.RUnlock()
+	return i.Reader.List(ctx, into, opts...)
 }
 
 // observe has a change arrive after its time on the way.
@@ -49,7 +64,9 @@ func (i *informers) receive(change apiserver.Change) {
 	case time.Now().Before(r.frozen):
 		r.Loop.At(r.frozen, func() { i.receive(change) })
 	default:
+		i.mu.Lock()
 		i.Tables.Set(change.Kind, client.ObjectKeyFromObject(change.Object()), change.New)
+		i.mu.Unlock()
 		i.received(change)
 	}
 }
@@ -57,7 +74,7 @@ func (i *informers) receive(change apiserver.Change) {
 // cachedClient reads from memory, as a manager's client does.
 type cachedClient struct {
 	client.WithWatch
-	memory apiserver.Reader
+	memory client.Reader
 }
 
 func (c cachedClient) Get(ctx context.Context, key types.NamespacedName, into client.Object, opts ...client.GetOption) error {

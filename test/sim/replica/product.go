@@ -32,9 +32,9 @@ func (r *Replica) product() []setup.Controller {
 	live := apiserver.NewClient(r.Management, r.Transport(r, r.Management))
 	options := manager.Defaults()
 	options.SuspendEject, options.LateCordon, options.AssumeHostOffAfter = r.Flags.SuspendEject, r.Flags.LateCordon, r.Flags.AssumeHostOffAfter
-	r.written = &written{Reader: r.management.Reader, versions: map[client.ObjectKey]string{}, changed: make(chan struct{})}
+	r.written = &written{Reader: r.management, versions: map[client.ObjectKey]string{}, changed: make(chan struct{})}
 	reconcilers := manager.Wire(manager.Parts{
-		Client: cachedClient{r.written.record(live), r.management.Reader}, Live: live, Consistent: r.written, Providers: &r.providers,
+		Client: cachedClient{r.written.record(live), r.management}, Live: live, Consistent: r.written, Providers: &r.providers,
 		Children: r.children.Cache, Version: capi.V1Beta2, DrainRules: true, Identity: "management", Instance: "simulated",
 		Events: r.Events, Metrics: counted, SSH: r.Probe, Listens: r.Probe, SendUDP: r.Send,
 	}, options)
