@@ -93,7 +93,8 @@ func (o *lendOptions) addFlags(command *cobra.Command) {
 	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend while the screen is locked, and set returnAfter: 1h")
 	flags.StringVar(&o.networking, "host-networking", "", "IP address of the Node: Shared with the host, or Dedicated")
 	flags.StringVar(&o.duration, "for", "", "Open the schedule now for this long, for example 1h")
-	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client only builds the objects, and server also has the API server validate them")
+	flags.StringVar(&o.dryRun, "dry-run", "none", "Create nothing: client only builds the objects, and server also has the API server validate them. "+
+		"To work without a cluster, add --cluster-name and --k0s-version")
 	flags.Lookup("dry-run").NoOptDefVal = "client"
 }
 
