@@ -96,6 +96,36 @@ func TestReclaim_PodDeletesGiveWayToTheNodesOfOtherOwners(t *testing.T) {
 	}
 }
 
+func TestReclaim_InABurstCordonsOnlyANodeThatRemains(t *testing.T) {
+	for name, c := range map[string]struct {
+		record    time.Duration
+		deleteErr error
+		cordons   int
+	}{
+		"the Node is deleted":        {},
+		"the record is slow":         {record: 5 * time.Second, cordons: 1},
+		"the Node cannot be deleted": {deleteErr: assert.AnError, cordons: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFixture(t)
+				f.intercept = func(n int, run func() error) error {
+					if c.deleteErr != nil && strings.HasPrefix(f.writes[n], "delete Node") {
+						return c.deleteErr
+					}
+					return run()
+				}
+				r, key := f.reconciler(), client.ObjectKeyFromObject(f.sm)
+				r.Client = slowRecords{r.Client, map[string]time.Duration{f.sm.Name: c.record}}
+				r.deleting.Add(1) // another removal
+				f.reconcile(r)
+				require.Equal(t, c.cordons, strings.Count(strings.Join(f.writes, ","), "patch Node"), f.writes)
+				require.NotNil(t, r.memory.of(key).steps.CordonedAt)
+			})
+		})
+	}
+}
+
 // The guard kills the pods when the Node is gone, so a Job's pod needs its condition before.
 func TestReclaim_MarksPodsBeforeTheNodeIsDeletedWhileOtherPodDeletesHoldAllSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -1,6 +1,7 @@
 package emergency
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -31,7 +32,7 @@ const (
 //
 // If the host kills the pods, their deletes would only slow down those of Node and Machine, which
 // have it do so. They are then postponed until s.cleared is called. During concurrent removals the
-// cordon is postponed too, because it needs no write once the Node is deleted.
+// cordon is postponed too, because it needs no request once the Node is deleted.
 func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 	if !s.onChild() {
 		s.giveWay, s.cleared = func() {}, func() error { return nil }
@@ -50,6 +51,10 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 		group.Go(func() {
 			if removals > 1 {
 				<-headStart.Done()
+				if s.deletedNode.Load() {
+					s.steps.CordonedAt = cmp.Or(s.steps.CordonedAt, r.doneAt(s, true))
+					return
+				}
 			}
 			cordonErr = r.cordon(ctx, s)
 		})

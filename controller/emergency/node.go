@@ -72,6 +72,7 @@ func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 		return failure.OfChild(err)
 	}
 	s.steps.NodeDeletedAt = r.doneAt(s, gone)
+	s.deletedNode.Store(true)
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -44,6 +45,8 @@ type scope struct {
 	podsAlive int
 	// clearingDeadline is when the deletes of Node and Machine stop waiting for cleared.
 	clearingDeadline time.Time
+	// deletedNode tells a postponed cordon that this reconcile has deleted the Node.
+	deletedNode atomic.Bool
 }
 
 // scope prepares the reconcile of one ScheduledMachine. If the cache does not have this package's
