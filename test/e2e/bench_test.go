@@ -71,7 +71,8 @@ func measureReclaims(b *testing.B, page *report.Page) {
 			"The *kill time* ends with the last pod process. It starts with the deletion of the Node, which triggers the guard. "+
 			"In the last row, the machine has custom clean-up commands, so the kubelet kills all pods except the agent's, and the Node is deleted afterwards. "+
 			"That row's kill time starts when the reclaim request is stored.\n\n"+
-			"The host shares its CPUs with both control planes, and uses cgroup %s. With v1, the guard lists and signals each process; with v2, one write kills all of them.",
+			"The host [shares its CPUs](bottlenecks.md#killing-pods-on-a-busy-machine) with both control planes, and uses cgroup %s. "+
+			"With v1, the guard lists and signals each process; with v2, one write kills all of them.",
 			busyPods, programs, reclaimRuns, cgroupVersion()),
 		Columns: []string{"`java` → Node gone", "`java` → last pod process ended", "kill time"},
 		Rows: []report.Row{

@@ -34,7 +34,7 @@ func main() {
 	flags := flag.NewFlagSet("controller", flag.ExitOnError)
 	program := flags.String("controller", "", "the program to measure; default: built from ./controller")
 	machines := flags.Int("machines", 1000, "ScheduledMachines of the fleet, which all parts but exec use")
-	profiles := flags.String("profiles", "", "existing directory for CPU profiles of the management API server during each burst")
+	profiles := flags.String("profiles", "", "existing directory for CPU profiles of the management API server during each round of the burst")
 	informers := flags.String("informers", "", "run the peer at rest with this kubeconfig; the arguments are those of the child clusters")
 	report.Main("controller", flags, func(b report.Bench) {
 		if *informers != "" {

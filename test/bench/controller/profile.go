@@ -11,7 +11,7 @@ import (
 
 // profile records the management API server for three seconds, if the run has a directory for
 // profiles. The returned function waits until the CPU profile is written.
-func (f fleet) profile(round int) (wait func() error) {
+func (f fleet) profile(round string) (wait func() error) {
 	var recording errgroup.Group
 	if f.profiles != "" {
 		server, err := discovery.NewDiscoveryClientForConfig(f.env.Management.Config)
@@ -21,7 +21,7 @@ func (f fleet) profile(round int) (wait func() error) {
 			if err != nil {
 				return fmt.Errorf("profiling the API server: %w", err)
 			}
-			return os.WriteFile(filepath.Join(f.profiles, fmt.Sprintf("burst-%d.pprof", round)), data, 0o600)
+			return os.WriteFile(filepath.Join(f.profiles, round+".pprof"), data, 0o600)
 		})
 	}
 	return recording.Wait

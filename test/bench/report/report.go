@@ -29,6 +29,8 @@ type Section struct {
 	Rows               []Row
 	// Plot follows the table.
 	Plot string
+	// Analysis follows the method, and says where the time goes.
+	Analysis string
 }
 
 // Row is a row of a table. Budget is empty for figures to compare with.
@@ -106,6 +108,9 @@ func (s Section) markdown() string {
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", r.What, strings.Join(r.Cells, " | "), budget)
 	}
 	b.WriteString(s.Plot + "\n" + wrap("**Method.** "+s.How) + "\n")
+	if s.Analysis != "" {
+		b.WriteString("\n" + wrap("**Where the time goes.** "+s.Analysis) + "\n")
+	}
 	return b.String()
 }
 
