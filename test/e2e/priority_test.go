@@ -81,7 +81,7 @@ func (s *environment) buildRow(what string, files, runs int) (_ report.Row, slow
 		beside = append(beside, s.build(files))
 	}
 	slowdown = float64(report.Median(beside)) / float64(report.Median(alone))
-	return report.Row{What: what, Cells: []string{seconds(alone...), seconds(beside...), fmt.Sprintf("%.2f", slowdown), fmt.Sprint(files), fmt.Sprint(runs)}}, slowdown
+	return report.Row{What: what, Cells: []string{seconds(alone...), seconds(beside...), report.Number(slowdown), fmt.Sprint(files), fmt.Sprint(runs)}}, slowdown
 }
 
 func (s *environment) startBusyPod(name string) {
