@@ -54,7 +54,7 @@ func (f fleet) burst() report.Section {
 			"[The status write](bottlenecks.md#the-status-write-in-a-burst) is the most expensive of them. The following table covers the median rounds.\n\n" +
 			cpuTable(f.programs(), median.cpu, bareMedian.cpu),
 		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "last Machine of the slowest round", "machines"},
-		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, and ≤ 5 s", median.last() <= 6*bareMedian.last() && slowest <= 5*time.Second), peer, report.Row{
+		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, slowest round ≤ 5 s", median.last() <= 6*bareMedian.last() && slowest <= 5*time.Second), peer, report.Row{
 			What:  "requests to the management API server for each removal",
 			Cells: []string{"", fmt.Sprintf("mean: %.1f requests; %.0f conflicts in all", requests, conflicts), "", "", "", fmt.Sprint(len(ours[0].took))},
 		}.Within("≤ 10, no conflicts", requests <= 10 && conflicts == 0)},
