@@ -98,17 +98,19 @@ func TestReclaim_PodDeletesGiveWayToTheNodesOfOtherOwners(t *testing.T) {
 
 func TestReclaim_InABurstCordonsOnlyANodeThatRemains(t *testing.T) {
 	for name, c := range map[string]struct {
-		record    time.Duration
-		deleteErr error
-		cordons   int
+		record     time.Duration
+		deleteErr  error
+		finalizers []string
+		cordons    int
 	}{
 		"the Node is deleted":        {},
+		"the Node has a finalizer":   {finalizers: []string{"example.org/node"}, cordons: 1},
 		"the record is slow":         {record: 5 * time.Second, cordons: 1},
 		"the Node cannot be deleted": {deleteErr: assert.AnError, cordons: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFixture(t)
+				f := newFixture(t, func(f *fixture) { f.node.Finalizers = c.finalizers })
 				f.intercept = func(n int, run func() error) error {
 					if c.deleteErr != nil && strings.HasPrefix(f.writes[n], "delete Node") {
 						return c.deleteErr

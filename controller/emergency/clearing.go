@@ -32,7 +32,7 @@ const (
 //
 // If the host kills the pods, their deletes would only slow down those of Node and Machine, which
 // have it do so. They are then postponed until s.cleared is called. During concurrent removals the
-// cordon is postponed too, because it needs no request once the Node is deleted.
+// cordon is postponed too, because it needs no request once the Node is gone.
 func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 	if !s.onChild() {
 		s.giveWay, s.cleared = func() {}, func() error { return nil }
@@ -51,7 +51,7 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 		group.Go(func() {
 			if removals > 1 {
 				<-headStart.Done()
-				if s.deletedNode.Load() {
+				if s.deletedNode.Load() && s.node(ctx) == nil { // a finalizer can keep a deleted Node
 					s.steps.CordonedAt = cmp.Or(s.steps.CordonedAt, r.doneAt(s, true))
 					return
 				}
