@@ -20,8 +20,10 @@ package main
 
 import (
 	"flag"
+	"os"
 
 	"github.com/go-logr/logr"
+	"github.com/stretchr/testify/require"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -33,13 +35,17 @@ func main() {
 	klog.SetLogger(logr.Discard()) // requests that are cancelled at the end of a section
 	flags := flag.NewFlagSet("controller", flag.ExitOnError)
 	program := flags.String("controller", "", "the program to measure; default: built from ./controller")
-	machines := flags.Int("machines", 1000, "ScheduledMachines of the fleet, which all parts but exec use")
-	profiles := flags.String("profiles", "", "existing directory for CPU profiles of the management API server during each round of the burst")
+	machines := flags.Int("machines", 1000, "ScheduledMachines of the fleet, which all parts but exec use; at least 30 are created")
+	profiles := flags.String("profiles", "", "directory for CPU profiles of the management API server during each round of the burst")
 	informers := flags.String("informers", "", "run the peer at rest with this kubeconfig; the arguments are those of the child clusters")
 	report.Main("controller", flags, func(b report.Bench) {
 		if *informers != "" {
 			runInformers(b, *informers, flags.Args())
 			return
+		}
+		require.Empty(b, flags.Args(), "this program takes only flags; see -help")
+		if *profiles != "" {
+			b.OK(os.MkdirAll(*profiles, 0o750))
 		}
 		var shared fleet
 		onFleet := func(measure func(fleet) report.Section) func(report.Bench) report.Section {

@@ -37,6 +37,7 @@ func Main(name string, flags *flag.FlagSet, run func(Bench)) {
 		ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
 		b.T, b.Ctx = t, ctx
+		require.Positive(t, b.scale, "-scale must be greater than 0, for example 0.1")
 		run(b)
 	}}}, nil, nil)
 }

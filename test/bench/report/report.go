@@ -80,10 +80,15 @@ func (p *Page) Save(path string) error {
 // Write measures the parts that order names, and saves the page. With -only it prints any
 // parts instead.
 func (b Bench) Write(title string, parts map[string]func(Bench) Section, order ...string) error {
+	names := strings.Join(slices.Sorted(maps.Keys(parts)), ",")
+	if b.only == "list" {
+		fmt.Println(names)
+		return nil
+	}
 	if b.only != "" {
 		order, b.out = strings.Split(b.only, ","), os.DevNull
 		if slices.ContainsFunc(order, func(name string) bool { return parts[name] == nil }) {
-			return fmt.Errorf("-only takes some of %s", strings.Join(slices.Sorted(maps.Keys(parts)), ","))
+			return fmt.Errorf("-only takes some of %s", names)
 		}
 	}
 	if b.scale >= 1 {
