@@ -67,7 +67,7 @@ func measureReclaims(b *testing.B, page *report.Page) {
 			seconds(report.Median(idle.podsDead)), seconds(report.Median(kubelet.podsDead))),
 		How: fmt.Sprintf("A container with systemd runs the agent's DaemonSet and %d pods that ignore SIGTERM, each using 5 %% of a CPU. %s "+
 			"The pods use the host network, so kube-router does not run. In a container, the agent polls every 250 ms instead of receiving process events. "+
-			"Each cell shows the median and the range of %d runs. Zombies count as ended.\n\n"+
+			"Each cell shows the median and the range of %d runs. Zombies count as ended. Budgets are checked before rounding.\n\n"+
 			"The *kill time* ends with the last pod process. It starts with the deletion of the Node, which triggers the guard. "+
 			"In the last row, the machine has custom clean-up commands, so the kubelet kills all pods except the agent's, and the Node is deleted afterwards. "+
 			"That row's kill time starts when the reclaim request is stored.\n\n"+
@@ -127,7 +127,7 @@ func measureOutages(b *testing.B, page *report.Page) {
 	require.NoError(s, s.env.Child.StartAPIServer())
 	s.replaceMachine()
 	measure("the link is down", s.dropPackets)
-	section.Result = "If the controller, the API server or the network is down, the host itself kills the pods within " + seconds(slowest) + "."
+	section.Result = "If the controller, the API server or the network is down, the host itself kills the pods, which took at most " + seconds(slowest) + "."
 	page.Add(section)
 }
 

@@ -24,7 +24,7 @@ func (b bench) execToSeen() report.Section {
 	b.Part("events", func(b report.Bench) {
 		all := bench{b}.seen(false, 1000)
 		s.Result = fmt.Sprintf("With the kernel's process events, the agent detects a listed program %s after its start.", report.Time(report.Median(all)))
-		s.Rows = append(s.Rows, report.LatencyRow("proc connector", all))
+		s.Rows = append(s.Rows, report.LatencyRow("process events", all))
 	})
 	s.Rows = append(s.Rows, report.LatencyRow("poll every 250 ms", b.seen(true, 100)))
 	return s

@@ -41,12 +41,12 @@ func (f fleet) burst() report.Section {
 	peer, bareMedian, _ := burstRow("bare deletes", bare)
 	return report.Section{
 		Title: "Many reclaims at once",
-		Result: fmt.Sprintf("With %d simultaneous reclaims, the last Machine is deleted after %s, which is %s times as long as bare DELETE requests take.",
-			len(ours[0].took), report.Time(median.last()), report.Ratio(median.last(), bareMedian.last())),
+		Result: fmt.Sprintf("With %d simultaneous reclaims, the last Machine is deleted after %s (%s in the slowest round), which is %s times as long as bare DELETE requests take.",
+			len(ours[0].took), report.Time(median.last()), report.Time(slowest), report.Ratio(median.last(), bareMedian.last())),
 		How: fmt.Sprintf("A tenth of every cluster's Nodes are annotated at once. The Nodes have no pods. The time is measured from the first annotation until a watch "+
 			"reports that the DELETE of the Machine was accepted. For comparison, a loop deletes the same number of Nodes and Machines that have no "+
 			"ScheduledMachine, with the same number of concurrent requests: %d. The two take turns for %d rounds, and each row shows its median round. "+
-			"Requests are counted in the first round, until the phase is Disabled. One of them copies the hold to an annotation. "+
+			"Requests are counted in the first round, until the phase is Disabled. "+
 			"A single removal also reads and deletes its RemoteMachine. In a burst, the controller leaves these two requests to Cluster API, "+
 			"which does not run in this benchmark, so the table excludes them.", writers, rounds),
 		Analysis: "All processes share the machine's CPUs, so a burst lasts as long as their combined work takes. A reclaim needs four requests that bare deletes " +

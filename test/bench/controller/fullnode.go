@@ -94,7 +94,8 @@ func (f fleet) fullNodes() report.Section {
 			n, report.Time(median), report.Time(bareMedian)),
 		How: fmt.Sprintf("%d Nodes of one child cluster with %d pods each are annotated at once. The time is measured from the first annotation until a watch "+
 			"reports the deletion of the Node. For comparison, a loop deletes the same number of Nodes with their pods. The two take turns for %d "+
-			"rounds, and each row shows the middle round by its median.", n, podsPerNode, rounds),
+			"rounds, and each row shows the middle round by its median. "+
+			"Only the Nodes are timed. The controller postpones the deletes of pods, because a host kills its pods as soon as its Node is gone.", n, podsPerNode, rounds),
 		Columns: append(report.LatencyColumns(), "median of each round"),
 		Rows:    []report.Row{row.Within("median ≤ bare deletes", median <= bareMedian), peer},
 	}
