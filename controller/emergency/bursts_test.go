@@ -16,6 +16,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
 // neighbour adds a machine ws-2 whose Node requests its removal, too, and has no pods.
@@ -105,7 +106,7 @@ func TestReclaim_InABurstCordonsOnlyANodeThatRemains(t *testing.T) {
 	}{
 		"the Node is deleted":        {},
 		"the Node has a finalizer":   {finalizers: []string{"example.org/node"}, cordons: 1},
-		"the record is slow":         {record: 5 * time.Second, cordons: 1},
+		"the status write is slow":   {record: 5 * time.Second, cordons: 1},
 		"the Node cannot be deleted": {deleteErr: assert.AnError, cordons: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -126,6 +127,19 @@ func TestReclaim_InABurstCordonsOnlyANodeThatRemains(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A Node that is missing from the informer cache may have just registered.
+func TestKillSwitch_InABurstCordonsANodeThatIsNotCachedYet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t, func(f *fixture) { f.sm.Spec.KillSwitch = true })
+		f.children.Connect(childcluster.Key(f.sm), apiserver.With(), f.child.Writes(f.write))
+		r := f.reconciler()
+		r.Client = slowRecords{r.Client, map[string]time.Duration{f.sm.Name: 5 * time.Second}}
+		r.deleting.Add(1) // another removal
+		f.reconcile(r)
+		require.Contains(t, strings.Join(f.writes, ","), "patch Node")
+	})
 }
 
 // The guard kills the pods when the Node is gone, so a Job's pod needs its condition before.

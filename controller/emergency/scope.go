@@ -45,7 +45,8 @@ type scope struct {
 	podsAlive int
 	// clearingDeadline is when the deletes of Node and Machine stop waiting for cleared.
 	clearingDeadline time.Time
-	// deletedNode tells a postponed cordon that this reconcile has deleted the Node.
+	// deletedNode tells a postponed cordon that this reconcile has deleted the Node. The informer
+	// cache alone cannot, because it also lacks a Node that has just registered.
 	deletedNode atomic.Bool
 }
 
