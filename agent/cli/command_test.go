@@ -52,17 +52,17 @@ const java = "match_commands = ['java']\nmatch_argv_substrings = ['com.intellij'
 
 func TestCheck_ListsRunningMatches(t *testing.T) {
 	h := newHost(t)
-	h.proc.Add(42, proctest.Process{Comm: "java", Argv: []string{"java", "-jar", "x.jar"}})
-	h.proc.Add(43, proctest.Process{Comm: "java", Argv: []string{"java"}, Cgroup: "0::/kubepods/besteffort/podX/c"})
-	h.proc.Add(44, proctest.Process{Comm: "vi\xff", Argv: []string{"vim", "com.intellij.txt"}})
+	h.proc.Add(9000042, proctest.Process{Comm: "java", Argv: []string{"java", "-jar", "x.jar"}})
+	h.proc.Add(9000043, proctest.Process{Comm: "java", Argv: []string{"java"}, Cgroup: "0::/kubepods/besteffort/podX/c"})
+	h.proc.Add(9000044, proctest.Process{Comm: "vi\xff", Argv: []string{"vim", "com.intellij.txt"}})
 	path := h.config(java)
 	require.Equal(t, ExitMatch, h.run("check", "--config", path))
 	require.Empty(t, h.err.String())
 	require.Equal(t, []string{
 		path + ": valid, 1 commands, 2 argument substrings (" + hash(h.out.String()) + ")",
 		`warning: match_argv_substrings: "go" will match more than programs of that name`,
-		`match: PID 42 "java" by match_commands "java"`,
-		`match: PID 44 "vi\xff" by match_argv_substrings "com.intellij"`,
+		`match: PID 9000042 "java" by match_commands "java"`,
+		`match: PID 9000044 "vi\xff" by match_argv_substrings "com.intellij"`,
 		"running processes that match: 2", "",
 	}, strings.Split(h.out.String(), "\n"))
 }
@@ -77,10 +77,10 @@ func TestCheck_JSON(t *testing.T) {
 	require.Equal(t, []string{"both lists are empty: no process can match"}, r.Warnings)
 	require.Contains(t, h.out.String(), `"matches": []`)
 
-	h.proc.Add(42, proctest.Process{Comm: "java", Argv: []string{"java"}})
+	h.proc.Add(9000042, proctest.Process{Comm: "java", Argv: []string{"java"}})
 	require.Equal(t, ExitMatch, h.run("check", "-o", "json", "--config", h.config(java)))
 	require.NoError(t, json.Unmarshal(h.out.Bytes(), &r))
-	require.Equal(t, []hit{{PID: 42, Comm: "java", List: "match_commands", Entry: "java"}}, r.Matches)
+	require.Equal(t, []hit{{PID: 9000042, Comm: "java", List: "match_commands", Entry: "java"}}, r.Matches)
 }
 
 func TestConfiguration_ErrorsNameTheLine(t *testing.T) {
@@ -102,27 +102,27 @@ func TestConfiguration_RefusesWhatMatchesPID1(t *testing.T) {
 
 func TestCheck_SkipsBadEntriesAndMatchesTheOthers(t *testing.T) {
 	h := newHost(t)
-	h.proc.Add(2, proctest.Process{Comm: "java", Argv: []string{"java"}})
+	h.proc.Add(9000002, proctest.Process{Comm: "java", Argv: []string{"java"}})
 	path := h.config("match_commands = ['kubelet', '“java” ']\nmatch_argv_substrings = ['/sbin/init']")
 	require.Equal(t, ExitMatch, h.run("check", "--config", path))
 	require.Regexp(t, `warning: .*:1: match_commands: "kubelet": .*\(skipped\)`, h.out.String())
 	require.Regexp(t, `warning: .*:2: .* matches PID 1 .*\(skipped\)`, h.out.String())
-	require.Contains(t, h.out.String(), `match: PID 2 "java"`)
+	require.Contains(t, h.out.String(), `match: PID 9000002 "java"`)
 	require.Contains(t, h.out.String(), "running processes that match: 1")
 }
 
 func TestExplain(t *testing.T) {
 	h := newHost(t)
-	h.proc.Add(2, proctest.Process{Comm: "vim", Argv: []string{"vim", "notes-com.intellij.txt"}})
-	h.proc.Add(3, proctest.Process{Comm: "java", Argv: []string{"java"}, Cgroup: "0::/kubepods/besteffort/podX/c"})
-	h.proc.Add(4, proctest.Process{Comm: "sshd", Argv: []string{"sshd"}})
+	h.proc.Add(9000002, proctest.Process{Comm: "vim", Argv: []string{"vim", "notes-com.intellij.txt"}})
+	h.proc.Add(9000003, proctest.Process{Comm: "java", Argv: []string{"java"}, Cgroup: "0::/kubepods/besteffort/podX/c"})
+	h.proc.Add(9000004, proctest.Process{Comm: "sshd", Argv: []string{"sshd"}})
 	for pid, want := range map[int]struct {
 		code int
 		text string
 	}{
-		2: {ExitMatch, `would make this machine leave the cluster: it matches match_argv_substrings "com.intellij"`},
-		3: {ExitOK, `ignored: it matches match_commands "java", but it is a process of one of the cluster's pods`},
-		4: {ExitOK, "not a match: it matches no entry"},
+		9000002: {ExitMatch, `would make this machine leave the cluster: it matches match_argv_substrings "com.intellij"`},
+		9000003: {ExitOK, `ignored: it matches match_commands "java", but it is a process of one of the cluster's pods`},
+		9000004: {ExitOK, "not a match: it matches no entry"},
 	} {
 		require.Equal(t, want.code, h.run("explain", strconv.Itoa(pid), "--config", h.config(java)))
 		require.Contains(t, h.out.String(), want.text)

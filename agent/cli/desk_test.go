@@ -11,7 +11,7 @@ import (
 
 func TestLendWhileLocked_WithoutLogindProgramsCount(t *testing.T) {
 	h := newHost(t)
-	h.proc.Add(10, proctest.Process{Comm: "java"})
+	h.proc.Add(9000010, proctest.Process{Comm: "java"})
 	path := h.config(" " + reclaim.ConfigLendWhileLocked + " \r\n" + java)
 	require.Equal(t, ExitMatch, h.run("check", "--config", path))
 	h.run("status", "--config", path, "--kubeconfig", "/nowhere")

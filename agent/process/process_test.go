@@ -28,7 +28,11 @@ func substrings(entries ...string) *match.Matcher {
 
 func open(t testing.TB, root string) *FS {
 	t.Helper()
-	fs, err := Open(root, os.Getpid())
+	self := 0 // in a fake /proc, the test's PID may belong to another process
+	if root == "/proc" {
+		self = os.Getpid()
+	}
+	fs, err := Open(root, self)
 	require.NoError(t, err)
 	return fs
 }

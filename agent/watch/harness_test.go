@@ -74,7 +74,7 @@ func start(t *testing.T, change func(*watched, *Options)) *watched {
 		feeds: make(chan *fakeFeed, 10), ended: make(chan error, 1),
 	}
 	o := Options{
-		Root: w.tree.Root, Self: os.Getpid(), Clock: w.clock, Log: slog.New(slog.NewTextHandler(w.log, nil)),
+		Root: w.tree.Root, Clock: w.clock, Log: slog.New(slog.NewTextHandler(w.log, nil)),
 		Dial: w.dial, Beat: w.beatInterval,
 	}
 	if change != nil {

@@ -68,15 +68,15 @@ func (h host) addProcess(t *testing.T, row table.Row) {
 	require.NotEmpty(t, status, row["kind"])
 	h.write(t, "proc/17/status", "State:\tS (sleeping)\nPPid:\t1\nThreads:\t1\n")
 	h.write(t, "proc/18/status", "State:\tS (sleeping)\nPPid:\t2\nThreads:\t1\n")
-	h.write(t, "proc/4711/status", "Name:\tx\n"+status)
-	h.write(t, "proc/4711/comm", value("comm")+"\n")
-	h.write(t, "proc/4711/cmdline", value("argv"))
-	h.write(t, "proc/4711/cgroup", value("cgroup")+"\n")
+	h.write(t, "proc/9004711/status", "Name:\tx\n"+status)
+	h.write(t, "proc/9004711/comm", value("comm")+"\n")
+	h.write(t, "proc/9004711/cmdline", value("argv"))
+	h.write(t, "proc/9004711/cgroup", value("cgroup")+"\n")
 	h.write(t, "proc/2/stat", "2 (kthreadd) S 0 0 0 0 -1 2129984 0\n")
 	if row["kind"] == "child-of-pid-2" {
 		h.write(t, "proc/2/stat", "2 (init-systemd(Ub) S 1 0 0 0 -1 4194304 0\n")
 	}
 	if exe := value("exe"); exe != "" && exe != "-" {
-		require.NoError(t, os.Symlink(exe, filepath.Join(h.root, "proc/4711/exe")))
+		require.NoError(t, os.Symlink(exe, filepath.Join(h.root, "proc/9004711/exe")))
 	}
 }

@@ -34,13 +34,14 @@ func (h host) joinAs(t *testing.T, join Join) (status int, output string) {
 	return h.sh(t, script, h.root)
 }
 
-// runs adds a process of the owner to /proc.
+// runs adds a process of the owner to /proc. Its PID is above the kernel's limit, because join.sh
+// ignores the PIDs of its own, real processes.
 func (h host) runs(t *testing.T, comm string, argv ...string) {
 	t.Helper()
-	h.write(t, "proc/4711/comm", comm+"\n")
-	h.write(t, "proc/4711/cmdline", strings.Join(argv, "\x00")+"\x00")
-	h.write(t, "proc/4711/status", "Name:\tx\nState:\tS (sleeping)\nPPid:\t17\nThreads:\t1\n")
-	require.NoError(t, os.Symlink("/proc/self/exe", filepath.Join(h.root, "proc/4711/exe")))
+	h.write(t, "proc/9004711/comm", comm+"\n")
+	h.write(t, "proc/9004711/cmdline", strings.Join(argv, "\x00")+"\x00")
+	h.write(t, "proc/9004711/status", "Name:\tx\nState:\tS (sleeping)\nPPid:\t17\nThreads:\t1\n")
+	require.NoError(t, os.Symlink("/proc/self/exe", filepath.Join(h.root, "proc/9004711/exe")))
 }
 
 func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
@@ -56,7 +57,7 @@ func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
 		}{
 			"nothing": {func(*host) {}, 0, ""},
 			"a listed program": {func(h *host) { h.runs(t, "idea", "/opt/idea/bin/idea") },
-				StatusProgramRuns, "idea runs (process 4711)"},
+				StatusProgramRuns, "idea runs (process 9004711)"},
 			"the owner's file": {func(h *host) { h.write(t, "etc/5spot/keep", "") },
 				StatusKept, "/etc/5spot/keep exists"},
 			"no /proc": {func(h *host) { require.NoError(t, os.RemoveAll(filepath.Join(h.root, "proc"))) },
@@ -179,7 +180,7 @@ func TestJoin_ReadsOnlyCandidatesOneByOne(t *testing.T) {
 	h.runs(t, "java", "java", "-jar", "idea.jar")
 	status, output := h.join(t, "steam", "-jar idea")
 	require.Equal(t, StatusProgramRuns, status, output)
-	require.Equal(t, "readlink "+h.root+"/proc/4711/exe\n", h.read(t, "calls"))
+	require.Equal(t, "readlink "+h.root+"/proc/9004711/exe\n", h.read(t, "calls"))
 }
 
 func TestJoin_ComputesMemoryReserve(t *testing.T) {

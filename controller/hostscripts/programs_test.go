@@ -10,9 +10,9 @@ func TestJoin_NamesTheProcessInTheJournalOnly(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		for entry, want := range map[string]string{
-			"steam":     `Process 4711 (kate) matches "steam" of spec.killIfCommands by its arguments`,
-			"kate":      `Process 4711 (kate) matches "kate" of spec.killIfCommands by its name`,
-			"comm:kate": `Process 4711 (kate) matches "kate" of spec.killIfCommands by its name`,
+			"steam":     `Process 9004711 (kate) matches "steam" of spec.killIfCommands by its arguments`,
+			"kate":      `Process 9004711 (kate) matches "kate" of spec.killIfCommands by its name`,
+			"comm:kate": `Process 9004711 (kate) matches "kate" of spec.killIfCommands by its name`,
 		} {
 			h := newHost(t, path)
 			h.program(t, "logger", `echo "$*" >>journal`)
