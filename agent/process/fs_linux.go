@@ -38,7 +38,7 @@ func Open(root string, self int) (*FS, error) {
 	return fs, nil
 }
 
-// PIDs returns all visible processes.
+// PIDs returns all visible processes in ascending order.
 func (fs *FS) PIDs() ([]int, error) {
 	all, err := fs.proc.AllProcs()
 	if err != nil {
@@ -48,6 +48,7 @@ func (fs *FS) PIDs() ([]int, error) {
 	for i, p := range all {
 		pids[i] = p.PID
 	}
+	slices.Sort(pids)
 	return pids, nil
 }
 
