@@ -34,12 +34,12 @@ refuse() {
   exit "$status"
 }
 
-# read_status reads the state, parent and number of threads of a process.
+# read_status reads the state, parent and number of threads of a process. The read of bash would miss
+# lines, because it seeks after each, and the kernel then generates the file again.
 read_status() {
-  state='' parent='' threads=''
-  while read -r key value _; do
-    case $key in State:) state=$value ;; PPid:) parent=$value ;; Threads:) threads=$value && return ;; esac
-  done 2>/dev/null <"$1/status"
+  # shellcheck disable=SC2046 # a letter and two numbers
+  set -- $(awk '/^(State|PPid|Threads):/ { print $2 }' "$1/status" 2>/dev/null)
+  state=${1-} parent=${2-} threads=${3-}
 }
 
 # is_owners reports whether a process can belong to the owner. It excludes zombies, processes that

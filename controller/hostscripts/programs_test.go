@@ -1,6 +1,10 @@
 package hostscripts
 
 import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -38,5 +42,29 @@ func TestJoin_CommIgnoresArguments(t *testing.T) {
 		h.runs(t, "vim", "vim", "/home/kim/code", "comm:code")
 		status, output := h.join(t, "comm:code")
 		require.Zero(t, status, output)
+	})
+}
+
+// The lines of /proc/PID/status move whenever a process wakes up or changes its name.
+func TestJoin_FindsAProgramWhoseStatusChanges(t *testing.T) {
+	if testing.Short() {
+		t.Skip("repeats a join beside a busy process: not run with -short")
+	}
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		const rename = `while kill -0 $PPID; do for name in a a-much-longer-1; do printf $name >/proc/$$/comm; done; done`
+		busy := exec.CommandContext(t.Context(), "sh", "-c", rename)
+		require.NoError(t, busy.Start())
+		t.Cleanup(func() { _ = busy.Wait() }) // the context has killed it
+
+		h := newHost(t, path)
+		h.runs(t, "java", "java")
+		file := filepath.Join(h.root, "proc/9004711/status")
+		require.NoError(t, os.Remove(file))
+		require.NoError(t, os.Symlink(fmt.Sprintf("/proc/%d/status", busy.Process.Pid), file))
+		for range 20 {
+			status, output := h.join(t, "java")
+			require.Equal(t, StatusProgramRuns, status, output)
+		}
 	})
 }
