@@ -34,11 +34,19 @@ refuse() {
   exit "$status"
 }
 
+# exit_unless_gone FILE ends the scan after a failed read, unless the cause is that the process has ended.
+exit_unless_gone() {
+  if [ -e "$1" ]; then
+    exit 1
+  fi
+}
+
 # read_status reads the state, parent and number of threads of a process. The read of bash would miss
 # lines, because it seeks after each, and the kernel then generates the file again.
 read_status() {
-  # shellcheck disable=SC2046 # a letter and two numbers
-  set -- $(awk '/^(State|PPid|Threads):/ { print $2 }' "$1/status" 2>/dev/null)
+  fields=$(awk '/^(State|PPid|Threads):/ { print $2 }' "$1/status" 2>/dev/null) || exit_unless_gone "$1/status"
+  # shellcheck disable=SC2086 # a letter and two numbers
+  set -- $fields
   state=${1-} parent=${2-} threads=${3-}
 }
 
@@ -85,10 +93,13 @@ read_process() {
   comm='' args='' program='' script='' called=''
   { IFS= read -r comm && IFS= read -r _ && comm=''; } <"$1/comm"
   executable=$(readlink "$1/exe")
+  if [ $? -gt 1 ]; then # 1 is for a process without an executable
+    exit 1
+  fi
   executable=${executable% (deleted)}
   read_script "$1"
   case $comm in *MainThread) called=${program##*/} ;; esac
-  args=$(tr "\000" " " <"$1/cmdline" && echo .)
+  args=$(tr "\000" " " <"$1/cmdline" && echo .) || exit_unless_gone "$1/cmdline"
   args=${args%.}
   args=${args% }
 } 2>/dev/null
@@ -96,11 +107,12 @@ read_process() {
 # read_script sets program to the first argument, and script to the file that an interpreter runs.
 # It skips env and its options.
 read_script() {
+  lines=$(tr "\000\n" "\n " <"$1/cmdline") || exit_unless_gone "$1/cmdline"
   set -f
   IFS='
 '
-  # shellcheck disable=SC2046 # one word for each argument
-  set -- $(tr "\000\n" "\n " <"$1/cmdline")
+  # shellcheck disable=SC2086 # one word for each argument
+  set -- $lines
   unset IFS
   set +f
   if [ "${1##*/}" = env ]; then
@@ -138,12 +150,12 @@ matches() {
 
 # candidates prints the PIDs whose name or arguments contain an entry. It starts a few programs for
 # all processes together, because one for each takes minutes on a host with 10,000 of them. It fails
-# if it has not read PID 1.
+# unless the last file, ./1/comm, has passed through the whole pipeline.
 candidates() {
-  (cd "$root/proc" && printf '%s\n' [0-9]*/comm [0-9]*/cmdline | xargs grep -asH '^') | tr '\000' ' ' | awk -v data="$here/data" '
+  (cd "$root/proc" && printf '%s\n' [0-9]*/comm [0-9]*/cmdline ./1/comm | xargs grep -asH '^') | tr '\000' ' ' | awk -v data="$here/data" '
     function judge(  pid, hit, i) {
       pid = file + 0
-      if (file ~ /comm$/) { hit = (text in names); renamed[pid] = (text ~ /MainThread $/); seen[pid] }
+      if (file ~ /comm$/) { hit = (text in names); renamed[pid] = (text ~ /MainThread $/) }
       else for (i = 1; i <= n && !hit; i++) hit = index(text, parts[i]) || (renamed[pid] && index("/" text, parts[i]))
       if (hit) print pid
     }
@@ -158,7 +170,7 @@ candidates() {
       if (substr($0, 1, colon - 1) != file) { judge(); file = substr($0, 1, colon - 1); text = "" }
       text = text substr($0, colon + 1) " "
     }
-    END { judge(); exit !(1 in seen) }'
+    END { exit (file != "./1/comm") }'
 }
 
 # ancestors sets started_by to the PIDs of this script and its ancestors, which include k0smotron's

@@ -68,3 +68,33 @@ func TestJoin_FindsAProgramWhoseStatusChanges(t *testing.T) {
 		}
 	})
 }
+
+func TestJoin_RefusesIfTheScanFailsHalfway(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct{ program, arguments, outputBeforeDeath string }{
+		"list of processes": {"grep", "-asH*", "1/comm:systemd"},
+		"status":            {"awk", "*/9004711/status", ""},
+		"executable":        {"readlink", "*/exe", ""},
+		"script":            {"tr", "?000?n*", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newHost(t, os.Getenv("PATH"))
+			h.runs(t, "java", "java")
+			h.program(t, test.program, fmt.Sprintf(`cd "$OLDPWD"; case $* in %s) echo %s; kill -9 $$ ;; esac; exec %s "$@"`,
+				test.arguments, test.outputBeforeDeath, need(t, test.program)))
+			status, output := h.join(t, "java")
+			require.Equal(t, StatusUnchecked, status, output)
+		})
+	}
+}
+
+func TestJoin_IgnoresAProgramThatEndsDuringTheScan(t *testing.T) {
+	t.Parallel()
+	h := newHost(t, os.Getenv("PATH"))
+	h.runs(t, "java", "java")
+	h.program(t, "awk", `case $* in */9004711/status) rm -rf proc/9004711 ;; esac; exec `+need(t, "awk")+` "$@"`)
+	status, output := h.join(t, "java")
+	require.Zero(t, status, output)
+	require.False(t, h.has("proc/9004711"))
+}
