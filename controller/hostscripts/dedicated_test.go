@@ -57,6 +57,7 @@ func TestDedicated_FollowsLeaseAndUplink(t *testing.T) {
 	const (
 		withRoutes = "dhcp 'router 192.0.2.1' 'dns 192.0.2.1' 'staticroutes 198.51.100.0/24 192.0.2.2, 203.0.113.0/24 0.0.0.0';"
 		lease      = " ip=192.0.2.101 mask=24 router=192.0.2.1 dns=192.0.2.1"
+		kept       = "The Node keeps 192.0.2.100/24 until its lease expires\n"
 		lost       = "The lease of 192.0.2.100/24 is lost, because %s; the Node is offline until the next lease\n"
 	)
 	for name, test := range map[string]struct{ commands, want string }{
@@ -71,6 +72,14 @@ func TestDedicated_FollowsLeaseAndUplink(t *testing.T) {
 		"search list": {
 			"dhcp 'router 192.0.2.1' 'dns 192.0.2.1 192.0.2.2' 'search a.test b.test' 'domain b.test'; lend; cat $state/resolv.conf",
 			"nameserver 192.0.2.1\nnameserver 192.0.2.2\nsearch a.test b.test",
+		},
+		"one domain in option 15": {
+			"dhcp 'router 192.0.2.1' 'dns 192.0.2.1' 'domain bad.test'; lend; tail -n 1 $state/resolv.conf",
+			"search bad.test",
+		},
+		"udhcpc has rejected option 15": {
+			usualDHCP + "lend; event renew" + lease + " search=a.test domain=bad | cut -d , -f 1; tail -n 1 $state/resolv.conf",
+			"DHCP option 15 is ignored\nsearch a.test",
 		},
 		"a search list is only text": {
 			usualDHCP + "lend; event renew" + lease + " 'search=* $(id)\na.test'; cat $state/resolv.conf",
@@ -87,8 +96,20 @@ func TestDedicated_FollowsLeaseAndUplink(t *testing.T) {
 				"default via 192.0.2.1\n192.0.2.0/24\nnameserver 192.0.2.1\nstart k0sworker",
 		},
 		"an expired lease": {
-			usualDHCP + "lend; event deconfig; routes; event bound" + lease + "; starts",
+			usualDHCP + "lend; event renew" + lease + " ip=192.0.2.100 lease=0; event deconfig; routes; event bound" + lease + "; starts",
 			fmt.Sprintf(lost, "no DHCP server has renewed it") + "start k0sworker\nrestart k0sworker",
+		},
+		"a valid lease outlasts a silent server": {
+			usualDHCP + "lend; event deconfig; event leasefail | tail -n 1; routes; event bound" + lease + " ip=192.0.2.100; starts",
+			kept + kept + "default via 192.0.2.1\n192.0.2.0/24\nstart k0sworker",
+		},
+		"a kept lease expires while the server is silent": {
+			usualDHCP + "lend; event deconfig; echo 0 >$state/expiry; event leasefail | tail -n 1; routes; starts",
+			kept + fmt.Sprintf(lost, "no DHCP server has renewed it") + "start k0sworker",
+		},
+		"a kept lease is replaced on another network": {
+			usualDHCP + "lend; event deconfig; event bound" + lease + "; cat $state/address; starts",
+			kept + "192.0.2.101/24\nstart k0sworker\nrestart k0sworker",
 		},
 		"a refused lease, and then one without a router": {
 			usualDHCP + "lend; event nak; event deconfig; event bound" + lease + " router= | tail -n 1; starts",

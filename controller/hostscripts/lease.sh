@@ -3,15 +3,22 @@
 # network namespace, under the name of an event; see exec_client in dedicated.sh.
 set -f
 state=/run/5spot-network link=cluster0
-# These variables come from the DHCP server. They are only ever used as arguments.
-address=${ip-}/${mask:-32} router=${router-} staticroutes=${staticroutes-} dns=${dns-} domains="${search-} ${domain-}"
+# These variables come from the DHCP server. They are only ever used as arguments, except for lease,
+# which udhcpc formats as a number.
+address=${ip-}/${mask:-32} router=${router-} staticroutes=${staticroutes-} dns=${dns-}
+search=${search-} domain=${domain-} lease=${lease:-3600}
 # The routes of the kernel and of the network plugin have a lower metric, so none of them is replaced.
 METRIC=1024
+# A client without a lease calls this script at least once in this many seconds.
+EVENT_INTERVAL=40
+
+# now prints the seconds since the boot, including those in which the host was suspended.
+now() { cut -d . -f 1 /proc/uptime; }
 
 # drop_address also makes the kernel drop all routes of the interface.
 drop_address() {
   ip -4 address flush dev $link
-  rm -f $state/address $state/started $state/refused
+  rm -f $state/address $state/started
   : >$state/routes
 }
 
@@ -54,11 +61,15 @@ set_routes() {
 # shellcheck disable=SC2086 # lists of words
 leased_resolver() {
   printf 'nameserver %s\n' $dns
-  printf '%s\n' $domains | awk '/^[A-Za-z0-9_.-]+$/ && !seen[$0]++ { list = list " " $0 } END { if (list) print "search" list }'
+  printf '%s\n' $search $domain | awk '/^[A-Za-z0-9_.-]+$/ && !seen[$0]++ { list = list " " $0 } END { if (list) print "search" list }'
 }
 
 # set_resolver writes in place, because k0s has the file mounted.
 set_resolver() {
+  if [ "$domain" = bad ]; then # udhcpc's replacement for anything but one valid name
+    echo "DHCP option 15 is ignored, because it is not one valid domain; use option 119 for a search list"
+    domain=''
+  fi
   resolver=$(leased_resolver)
   if [ -z "$dns" ]; then
     echo "The DHCP lease has no name server; the name servers stay as they are"
@@ -84,27 +95,36 @@ start_k0s() {
   systemctl --no-block --job-mode=fail $action k0sworker
 }
 
-report_loss() {
-  cause="no DHCP server has renewed it"
-  if [ -e $state/refused ]; then
+# drop_lost_lease keeps the address while its lease is valid. udhcpc gives up a lease of any length if
+# the renewal after a link flap gets no answer within seconds, and then asks for the same address again.
+drop_lost_lease() {
+  if [ ! -e $state/address ]; then
+    return
+  elif [ -e $state/refused ]; then
     cause="the DHCP server has refused to renew it"
+  elif [ $(($(now) + EVENT_INTERVAL)) -lt "$(cat $state/expiry)" ]; then
+    echo "The Node keeps $(cat $state/address) until its lease expires"
+    return
+  else
+    cause="no DHCP server has renewed it"
   fi
-  if [ -e $state/address ]; then
-    echo "The lease of $(cat $state/address) is lost, because $cause; the Node is offline until the next lease"
-  fi
+  echo "The lease of $(cat $state/address) is lost, because $cause; the Node is offline until the next lease"
+  drop_address
 }
 
 case ${0##*/} in
   bound | renew)
+    echo $(($(now) + lease)) >$state/expiry
+    rm -f $state/refused
     set_address || exit
     set_routes
     set_resolver
     start_k0s
     ;;
   nak) touch $state/refused ;;
-  deconfig)
-    report_loss
-    drop_address
+  deconfig) drop_lost_lease ;;
+  leasefail)
+    echo "No DHCP server offers an address"
+    drop_lost_lease
     ;;
-  leasefail) echo "No DHCP server offers an address" ;;
 esac
