@@ -25,12 +25,18 @@ func newHostWithNetfilter(t *testing.T, path, setUp string) *host {
 	for _, name := range []string{"nft", "ipset", "unshare"} {
 		h.program(t, name, "exec "+need(t, name)+` "$@"`)
 	}
-	for _, name := range []string{"iptables", "iptables-save", "iptables-restore", "ip6tables", "ip6tables-save", "ip6tables-restore"} {
-		h.program(t, name, "exec "+need(t, "xtables-nft-multi")+" "+name+` "$@"`)
-	}
+	h.useIptables(t, need(t, "xtables-nft-multi"))
 	status, output := h.sh(t, "-ec", setUp)
 	require.Zero(t, status, output)
 	return h
+}
+
+// useIptables makes the host's iptables programs call a command that works like xtables-nft-multi.
+func (h *host) useIptables(t *testing.T, command string) {
+	t.Helper()
+	for _, name := range []string{"iptables", "iptables-save", "iptables-restore", "ip6tables", "ip6tables-save", "ip6tables-restore"} {
+		h.program(t, name, command+" "+name+` "$@"`)
+	}
 }
 
 func (h host) ruleset(t *testing.T) string {
@@ -134,10 +140,19 @@ func TestJoin_RefusesAnyRuleIfTheFirewallCannotBeTested(t *testing.T) {
 				h.program(t, program, "exit 127")
 				status, output := h.joinAs(t, Join{})
 				require.Equal(t, want, status, output)
-				require.Equal(t, want != 0, strings.Contains(output, "the program "+strings.TrimSuffix(program, "-save")), output)
+				require.Equal(t, want != 0, strings.Contains(output, "the program "+strings.TrimSuffix(program, "-save")+" is missing"), output)
 			}
 		})
 	}
+}
+
+func TestJoin_DoesNotCallAFailingProgramMissing(t *testing.T) {
+	t.Parallel()
+	h := newHostWithNetfilter(t, os.Getenv("PATH"), likeDocker)
+	h.program(t, "nft", "exit 139")
+	status, output := h.joinAs(t, Join{})
+	require.Equal(t, StatusFirewallUntested, status, output)
+	require.Contains(t, output, "the program nft fails with status 139")
 }
 
 func TestJoin_RefusesIfSavingOrRestoringFails(t *testing.T) {

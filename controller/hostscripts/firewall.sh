@@ -13,21 +13,40 @@ without_spelling() {
     s/ counter( packets [0-9]+ bytes [0-9]+)? / /g
     s/ ip protocol / meta l4proto /
     s/ ([io]if) ((!= )?"lo")/ \1name \2/g
-    / tcp [sd]port /s/ meta l4proto (tcp|6) / /
-    / udp [sd]port /s/ meta l4proto (udp|17) / /
-    s/ priority 0;/ priority filter;/
-    s/^ +//'
+    s/ l4proto 6 / l4proto tcp /; s/ l4proto 17 / l4proto udp /
+    / tcp ([sd]port|flags) /{ s/ meta l4proto tcp / /; s/^/ meta l4proto tcp/; }
+    / udp [sd]port /{ s/ meta l4proto udp / /; s/^/ meta l4proto udp/; }
+    s/(( snaplen [0-9]+| queue-threshold [0-9]+)+)( group [0-9]+)/\3\1/
+    s/ priority 0;/ priority filter;/'
+}
+
+# without_safe_matches removes the matches that --sport, --dport, --tcp-flags and --mark can express.
+# The iptables of kube-router keeps them, but the copy cannot show that: iptables 1.8.7 stores them in
+# another form than later versions, and omits the later form when it saves.
+#
+# iptables merges the ports and flags of a rule into one match. So a second match on the same port
+# stays in the listing, as do matches on both sides of a rate limit, and an empty range.
+without_safe_matches() {
+  ports='([!<]= |> )?[0-9]+(-[0-9]+)?' hex='0x[0-9a-f]+' flag='(fin|syn|rst|psh|ack|urg|0x0)'
+  flags="[(]?$flag((,| ?[|] ?)$flag)*[)]?"
+  sed -E "s# (meta )?mark ((&|and) $hex )?([!=]= )?$hex(/[0-9]+)?##g
+    /([sd]port|flags) .* limit .* ([sd]port|flags) /b
+    /port > 65535 /b
+    s# (tcp|udp) sport $ports # #
+    s# (tcp|udp) dport $ports # #
+    s# tcp flags (& $flags [!=]= |(!= )?$flags / |! )?$flags # #"
 }
 
 # comparable turns a listing of nft into sorted lines, each with a rule, its chain and its position.
 # iptables reorders the simple matches at the start of a rule, so those are sorted. An empty chain that
 # accepts has no effect, unless it takes a name that iptables needs for another hook or priority.
 comparable() {
-  without_spelling | awk '
+  without_spelling | without_safe_matches | awk '
     function has_effect(  usual) {
       usual = "type filter hook " tolower(name) " priority filter; policy accept; "
       return (name ~ /^(INPUT|FORWARD|OUTPUT)$/) ? hook != usual : hook !~ /policy accept; $/
     }
+    { sub(/^ +/, "") }
     NF == 0 || $1 == "table" || $1 == "}" { next }
     $1 == "chain" || $NF == "{" { kind = $1; name = $2; hook = ""; position = 0; next }
     kind == "chain" && $1 == "type" { hook = $0; if (has_effect()) print kind, name, hook; next }
@@ -60,31 +79,57 @@ restored_copy() {
     sh "$iptables" "$1" "$(system ipset save </dev/null | grep '^create ')"
 }
 
-# missing_for_copy prints what the host lacks for restored_copy, if anything.
-missing_for_copy() {
-  if ! system "$iptables-save" --version >/dev/null; then
-    echo "the program iptables"
-  elif ! system unshare --net true; then
-    echo "a network namespace from the program unshare"
-  elif system "$iptables-save" -t filter | grep -qE -e '-m set |-j SET ' && ! system ipset list -name >/dev/null; then
-    echo "the program ipset"
+# fault_of STATUS PROGRAM prints why a program of the host cannot be used, and what to do.
+fault_of() {
+  if [ "$1" = 127 ]; then
+    echo "the program $2 is missing; install it"
+  else
+    echo "the program $2 fails with status $1; repair or upgrade it"
   fi
 }
 
-# list_filter FAMILY lists the table, if there is one. It fails if nft is missing or does not work.
+# fails PROGRAM ARGUMENT... reports whether a program fails, and prints its fault if so.
+fails() {
+  if system "$@" >/dev/null; then
+    return 1
+  else
+    fault_of $? "${1%%-*}"
+  fi
+}
+
+# is_too_new reports whether the table has a port range or an NFLOG target of a newer iptables, for
+# which an old one rejects the whole table.
+is_too_new() {
+  has_old_iptables || return 1
+  system "$iptables-save" -t filter | grep -q '^# Table .* is incompatible' || return 1
+  printf '%s\n' "$listing" | grep -qE '[sd]port (!= )?[0-9]+-[0-9]+| log .*group [0-9]'
+}
+
+# obstacle_to_copy prints why restored_copy cannot work on this host, or nothing.
+obstacle_to_copy() {
+  if fails "$iptables-save" --version || fails unshare --net true; then
+    return
+  elif is_too_new; then
+    echo "its iptables is older than 1.8.9 and cannot read a port range or NFLOG rule that a newer iptables or nft has written; upgrade iptables, or write that rule with the host's iptables"
+  elif system "$iptables-save" -t filter | grep -qE -e '-m set |-j SET '; then
+    fails ipset list -name
+  fi
+}
+
+# list_filter FAMILY lists the table, if there is one. It returns the status of nft.
 list_filter() {
-  tables=$(system nft list tables) || return 1
+  tables=$(system nft list tables) || return
   if printf '%s\n' "$tables" | grep -qx "table $1 filter"; then
     system nft --stateless list table "$1" filter
   fi
 }
 
 # survives_restore FAMILY reports whether the table is known to stay as it is. If it has rules and
-# cannot be tested, missing says what the host lacks.
+# cannot be tested, obstacle is the reason.
 survives_restore() {
-  iptables=$(iptables_for "$1") missing=''
-  if ! listing=$(list_filter "$1"); then
-    missing="the program nft"
+  iptables=$(iptables_for "$1") obstacle=''
+  listing=$(list_filter "$1") || obstacle=$(fault_of $? nft)
+  if [ -n "$obstacle" ]; then
     ! system "$iptables-save" -t filter 2>&1 | grep -qE '^-A |incompatible|Parsing nftables rule'
     return
   fi
@@ -92,8 +137,8 @@ survives_restore() {
   if [ -z "$before" ]; then
     return 0
   fi
-  missing=$(missing_for_copy)
-  if [ -n "$missing" ]; then
+  obstacle=$(obstacle_to_copy)
+  if [ -n "$obstacle" ]; then
     return 1
   fi
   saved=$(system "$iptables-save" -t filter) || return 1
@@ -106,14 +151,14 @@ check_firewall() {
   for family in ip ip6; do
     if skips "$family-filter" || survives_restore $family; then
       continue
-    elif [ -n "$missing" ]; then
-      refuse "$FIREWALL_UNTESTED" "it needs $missing to test whether kube-router would change its firewall in the nftables table \"$family filter\"; provide that, $otherwise"
+    elif [ -n "$obstacle" ]; then
+      refuse "$FIREWALL_UNTESTED" "it cannot test whether kube-router would change the nftables table \"$family filter\", because $obstacle, $otherwise"
     fi
-    refuse "$FIREWALL_AT_RISK" "kube-router would change its firewall in the nftables table \"$family filter\", which $iptables cannot save and restore; move what nft has written to another table, $otherwise"
+    refuse "$FIREWALL_AT_RISK" "kube-router would change its firewall, because $iptables cannot save and restore the nftables table \"$family filter\"; move the rules that were written with nft to another table, $otherwise"
   done
 }
 
-# report_firewalls logs what the firewall of the owner does to the cluster. Only he may open it.
+# report_firewalls logs what the firewall of the owner does to the cluster. Only the owner may open it.
 report_firewalls() {
   ports="the ports of kube-router (179) and the kubelet ($(values port))"
   if system firewall-cmd --state >/dev/null; then

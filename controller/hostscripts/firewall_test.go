@@ -98,3 +98,22 @@ func TestCleanUp_RewritesOnlyTablesThatKubeRouterHasWritten(t *testing.T) {
 	require.Contains(t, h.read(t, "calls"), "iptables-restore")
 	require.NotContains(t, h.read(t, "calls"), "ip6tables-restore")
 }
+
+func TestGuard_MakesRulesReadableAfterCustomCleanUpHasRemovedK0s(t *testing.T) {
+	t.Parallel()
+	const rule = "[0:0] -A INPUT -p tcp -m tcp --dport 22 -j ACCEPT"
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	h.program(t, "iptables", "echo 'iptables v1.8.7 (nf_tables)'")
+	h.program(t, "iptables-restore", "cat >restored")
+	h.program(t, "xtables-nft-multi", "echo '"+rule+"'")
+	require.NoError(t, os.Symlink(h.root+"/usr/local/bin", h.root+"/var/lib/k0s/bin"))
+	h.guard(t, "watch", present)
+
+	for _, path := range []string{"var/lib/k0s", "usr/local/bin/xtables-nft-multi", unitPath} {
+		require.NoError(t, os.RemoveAll(h.root+"/"+path))
+	}
+	h.guard(t, "watch", notFound, notFound, notFound)
+	h.requireLent(t, false, "after k0s reset")
+	require.Equal(t, rule+"\n", h.read(t, "restored"))
+}

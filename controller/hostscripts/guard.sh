@@ -55,6 +55,18 @@ node_name() {
 # is_installed reports whether k0s is installed for this Machine, and reads its unit.
 is_installed() { read_unit && [ -e "$unit" ] && [ "$owner" = "$machine" ]; }
 
+# keep_iptables copies the iptables of k0s, which custom clean-up commands delete before the firewall
+# is restored. The host's own iptables may be too old to read the rules that kube-router has written.
+keep_iptables() {
+  original=$data_dir/bin/xtables-nft-multi copy=$record/xtables-nft-multi
+  if [ -e "$copy" ] || [ ! -x "$original" ]; then
+    return
+  fi
+  cp "$original" "$copy.$$" || return
+  limit 5 sync "$copy.$$"
+  mv "$copy.$$" "$copy"
+}
+
 # observe sets node to uninstalled, unknown, rejected, untrusted, missing, present or replaced.
 observe() {
   if ! is_installed; then
@@ -63,6 +75,9 @@ observe() {
   fi
   if [ ! -s "$record/unit" ]; then
     cp "$unit" "$record/unit"
+  fi
+  if [ "$(recorded clean-up)" != controller ]; then
+    keep_iptables
   fi
   node=unknown
   if [ -s "$data_dir/kubelet.conf" ]; then

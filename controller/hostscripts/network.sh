@@ -49,14 +49,24 @@ was_on() { grep -qxF "$root/proc/sys/$1:1" "$record/settings"; }
 # is_listening PORT reports whether a program listens on a TCP port.
 is_listening() { grep -qsE ":$(printf %04X "$1") 0+:0000 0A " "$root/proc/net/tcp" "$root/proc/net/tcp6"; }
 
+# bundled_path PROGRAM prints the path of a program that k0s has brought, or of the guard's copy.
+bundled_path() {
+  for directory in "$data_dir/bin" "$record"; do
+    if [ -x "$directory/$1" ]; then
+      printf '%s\n' "$directory/$1"
+      return
+    fi
+  done
+  return 1
+}
+
 # bundled PROGRAM ARGUMENT... runs a program that k0s has brought, or else that of the host.
 bundled() (
-  name=$1
-  shift
-  if [ -x "$data_dir/bin/$name" ]; then
-    limit 30 "$data_dir/bin/$name" "$@"
+  if program=$(bundled_path "$1"); then
+    shift
+    limit 30 "$program" "$@"
   else
-    system "$name" "$@"
+    system "$@"
   fi
 )
 
@@ -97,7 +107,8 @@ rewrite_filter() {
   if recorded skip-check | grep -qx "${1%tables}-filter"; then
     return
   fi
-  rules=$(limit 30 "$data_dir/bin/xtables-nft-multi" "$1-save" -c -t filter 2>/dev/null) || return
+  reader=$(bundled_path xtables-nft-multi) || return
+  rules=$(limit 30 "$reader" "$1-save" -c -t filter 2>/dev/null) || return
   case $rules in
     *"# Table "*incompatible*) # the restore would delete the chains that the owner has made with nft
       system logger -t 5spot-guard "$1 shows rules without their ports: do not save them before the next boot"

@@ -1,0 +1,113 @@
+package hostscripts
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// rulesOfEveryVersion are stored in one form by iptables 1.8.7, and in another by later versions.
+const rulesOfEveryVersion = `
+for rule in '-p tcp --dport 22' '-p udp --sport 67 --dport 68' '-p tcp ! --syn --dport 80' '-p tcp --tcp-flags ALL NONE' \
+  '-p udp --dport :1023' '-m mark --mark 5' '-m mark ! --mark 0x10000/0xffff0000' '-i lo -m mark --mark 0x400/0xf00'; do
+  iptables -A INPUT $rule -j ACCEPT
+  ip6tables -A INPUT $rule -j ACCEPT
+done`
+
+// iptablesVersions returns a command for each xtables-nft-multi: that of this machine, those in the
+// colon-separated list OTHER_IPTABLES, and a stand-in that saves newer rules as 1.8.7 does.
+func iptablesVersions(t *testing.T) map[string]string {
+	t.Helper()
+	installed := need(t, "xtables-nft-multi")
+	versions := map[string]string{"installed": installed, "like 1.8.7": `old() {
+  output=$(` + installed + ` "$@") || return
+  case $output in *"port "[1-9][0-9][0-9][0-9]:*) output='# Table filter is incompatible' ;; esac
+  printf '%s\n' "$output" | sed -E 's/ v1\.8\.[0-9]+ / v1.8.7 /; s/ -m (tcp|udp|mark)//g; s/( !)? --([sd]port|mark|tcp-flags [^ ]+) [^ ]+//g'
+}; old`}
+	for _, program := range filepath.SplitList(os.Getenv("OTHER_IPTABLES")) {
+		versions[filepath.Base(filepath.Dir(program))] = program
+	}
+	return versions
+}
+
+func TestJoin_AcceptsRulesOfAnyIptablesVersion(t *testing.T) {
+	t.Parallel()
+	versions := iptablesVersions(t)
+	for writer := range versions {
+		for reader := range versions {
+			t.Run(writer+" on "+reader, func(t *testing.T) {
+				t.Parallel()
+				h := newHostWithNetfilter(t, os.Getenv("PATH"), "")
+				h.useIptables(t, versions[writer])
+				status, output := h.sh(t, "-ec", likeUfw+likeDocker+rulesOfEveryVersion)
+				require.Zero(t, status, output)
+				h.useIptables(t, versions[reader])
+				status, output = h.joinAs(t, Join{})
+				require.Zero(t, status, output)
+			})
+		}
+	}
+}
+
+func TestJoin_RefusesMatchesThatNoIptablesVersionKeeps(t *testing.T) {
+	t.Parallel()
+	for version, command := range iptablesVersions(t) {
+		for _, rule := range []string{
+			"tcp dport { 22, 179 }", "tcp dport != 22 tcp dport != 23", "tcp dport & 0xff00 == 256", "tcp dport > 65535",
+			"udp dport 53 udp length 30", "meta mark { 5, 9 }", "tcp flags & syn == syn tcp flags & fin == 0",
+			"tcp flags & syn == syn limit rate 1/second tcp dport 22",
+		} {
+			t.Run(version+" "+rule, func(t *testing.T) {
+				t.Parallel()
+				h := newHostWithNetfilter(t, os.Getenv("PATH"), added(rule+" accept"))
+				h.useIptables(t, command)
+				status, output := h.joinAs(t, Join{})
+				require.Equal(t, StatusFirewallAtRisk, status, output)
+			})
+		}
+	}
+}
+
+func TestJoin_NamesAnIptablesThatIsTooOldToReadTheTable(t *testing.T) {
+	t.Parallel()
+	for version, command := range iptablesVersions(t) {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			h := newHostWithNetfilter(t, os.Getenv("PATH"), added("udp dport != 1714-1764 accept"))
+			h.useIptables(t, command)
+			_, saved := h.sh(t, "-c", "iptables-save")
+			status, output := h.joinAs(t, Join{})
+			if !strings.Contains(saved, "incompatible") {
+				require.Zero(t, status, output)
+				return
+			}
+			require.Equal(t, StatusFirewallUntested, status, output)
+			require.Contains(t, output, "older than 1.8.9")
+		})
+	}
+}
+
+// Each pair is how nft lists one rule that iptables 1.8.7 and 1.8.13 have written.
+func TestFirewall_ListingsOfOldAndNewIptablesCompareEqual(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newHost(t, path)
+		normalized := func(rule string) string {
+			status, output := h.sh(t, "-c", `. ./firewall.sh; printf '\t%s\n' "$1" | comparable`, "sh", rule)
+			require.Zero(t, status, output)
+			return output
+		}
+		for older, newer := range map[string]string{
+			"mark 0x5":                     "meta mark 0x00000005",
+			"mark and 0xff0000 != 0x40000": "meta mark & 0x00ff0000 != 0x00040000",
+			"meta l4proto tcp tcp dport 80 tcp flags != syn / fin,syn,rst,ack": "tcp flags & (fin | syn | rst | ack) != syn tcp dport 80",
+			"log snaplen 64 queue-threshold 5 group 100":                       "log group 100 snaplen 64 queue-threshold 5",
+		} {
+			require.Equal(t, normalized(older+" accept"), normalized(newer+" accept"))
+			require.NotEqual(t, normalized(older+" accept"), normalized(newer+" drop"))
+		}
+	})
+}
