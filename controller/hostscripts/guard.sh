@@ -1,6 +1,6 @@
 #!/bin/sh
 # Ends the pods on a signal of the agent, and cleans a lent host that k0smotron does not clean, as
-# after a power cut or a change of its address. An API server that does not answer is no reason.
+# after a power cut or a change of its address. An API server outage alone triggers neither.
 # Usage: guard.sh watch|before-k0s [ROOT]. ROOT replaces / in tests.
 # shellcheck source-path=SCRIPTDIR disable=SC2030,SC2031
 here=${0%/*} root=${2-} in_guard=true
@@ -111,6 +111,12 @@ compare_uid() {
   fi
 }
 
+# profile_reserves prints systemReserved of the worker profile, in the form "cpu=100m,memory=2Gi,".
+profile_reserves() {
+  profile | sed -n '/^systemReserved:/,/^[^ ]/p' |
+    sed -n 's/^  \([a-z-]*\): "*\([0-9A-Za-z.]*\)"*$/\1=\2,/p' | tr -d '\n'
+}
+
 # follow_profile lets cgroupRoot and systemReserved of a worker profile take effect, which the flags
 # of the join would override. The profile is not on the host before k0s has started.
 follow_profile() {
@@ -119,10 +125,12 @@ follow_profile() {
   fi
   edit='' slice=$(recorded slice) memory=memory=$(recorded reserved)
   if [ -n "$slice" ] && profile | grep -q '^cgroupRoot: /.'; then
+    # The profile chooses the cgroups, so remove each flag that names the idle slice.
     edit="s|--[a-z-]*cgroup[a-z-]*=/${slice}[^\\\\ ]*||g;"
     rm -f "$drop_ins/10-5spot-priority.conf"
   fi
-  pairs=$(profile | sed -n '/^systemReserved:/,/^[^ ]/s/^  \([a-z-]*\): "*\([0-9A-Za-z.]*\)"*$/\1=\2,/p' | tr -d '\n')
+  # The kubelet uses the last value for memory: spec.memoryReserve if set, otherwise the profile's.
+  pairs=$(profile_reserves)
   merged=$memory,${pairs%,}
   if [ -n "$(recorded reserve)" ]; then
     merged=$pairs$memory

@@ -11,15 +11,17 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
-// Exit statuses of DownloadCommand and StartedCommand, and of the command with which the sample of
-// 1.5.0 for a dedicated IP gives up.
+// Exit statuses of DownloadCommand and StartedCommand.
 const (
 	StatusNoDownload  = 80
 	StatusK0sExits    = 81
 	StatusCgroupV1    = 82
 	StatusNoAPIServer = 83
-	StatusNoAddress   = 84
 )
+
+// StatusNoAddress means that the Node got no dedicated IP. Only the script from the sample of 1.5.0
+// exits with it.
+const StatusNoAddress = 84
 
 // Commands that find out why a join fails. They run from the record of the host, because the guard
 // removes the uploaded files when k0s starts.
@@ -67,7 +69,7 @@ type Join struct {
 	// Uploaded are files that k0smotron may write before JoinCommand, and Created those that it may
 	// write afterwards. The clean-up removes those that the host did not have before.
 	Uploaded, Created []string
-	// ControllerCleansUp means that the Machine has CleanUpCommands, and none of the user. Only then
+	// ControllerCleansUp means that the Machine uses CleanUpCommands, not custom ones. Only then
 	// does the guard end the pods as soon as the Node is deleted.
 	ControllerCleansUp bool
 	// Idle creates the slice with the lowest priority.

@@ -5,7 +5,7 @@
 #   75  a program of spec.killIfCommands runs, and the desk is not free
 #   76  /etc/5spot/keep exists
 #   77  the host could not be checked
-#   80 to 83  an attempt has just failed; see start.sh
+#   80 to 91  an attempt has just failed; see start.sh
 #   103 to 118  the causes that are named below
 # Usage: join.sh [ROOT]. ROOT replaces / in tests. The file "data" in the same directory has one
 # value per line, after a key.
@@ -57,7 +57,11 @@ is_owners() {
   case $comm in k0s | kubelet | containerd | containerd-shim | crio | conmon | runc | crun | "runc:["* | 5spot-reclaim-a) return 1 ;; esac
   if is_system_service "$1"; then return 1; fi
   read_status "$1"
-  case $parent:$state:$threads in :* | 0:* | *:Z:1) return 1 ;; esac
+  if [ "${parent:-0}" = 0 ]; then # it has ended, or it is init or kthreadd
+    return 1
+  elif [ "$state" = Z ] && [ "$threads" = 1 ]; then # with more threads, only the main one has ended
+    return 1
+  fi
   while [ "${parent:-1}" -gt 2 ]; do read_status "$root/proc/$parent"; done
   [ "$parent" != 2 ] || ! is_kernel_thread "$root/proc/2"
 }
@@ -104,6 +108,12 @@ read_process() {
   args=${args% }
 } 2>/dev/null
 
+# is_env_setting ARGUMENT reports whether env takes it for an option or a variable.
+is_env_setting() {
+  case $1 in -* | *=*) return 0 ;; esac
+  return 1
+}
+
 # read_script sets program to the first argument, and script to the file that an interpreter runs.
 # It skips env and its options.
 read_script() {
@@ -117,15 +127,20 @@ read_script() {
   set +f
   if [ "${1##*/}" = env ]; then
     shift
-    while case ${1-} in -* | *=*) ;; *) false ;; esac do shift; done
+    while is_env_setting "${1-}"; do shift; done
   fi
   program=${1-}
   while [ $# -gt 1 ]; do
     shift
     case $1 in
-      -W | -X | -I | -r | --require | --import | --loader | -o | -[!-]*o) case ${2-/} in */*) ;; *) shift ;; esac ;;
+      -W | -X | -I | -r | --require | --import | --loader | -o | -[!-]*o)
+        # In some interpreters these options take a value. Skip it, unless it is a path.
+        if [ $# -gt 1 ] && [ "$2" = "${2#*/}" ]; then
+          shift
+        fi
+        ;;
       --* | run) ;;
-      -*c) return ;;
+      -*c) return ;; # the code is an argument, so there is no script
       -*) ;;
       *) script=$1 && return ;;
     esac
