@@ -59,7 +59,7 @@ func measureReclaims(b *testing.B, page *report.Page) {
 	s.cleanUpWith("true")
 	kubelet := s.repeat(s.reclaimedByKubelet)
 	budgeted := func(what string, r reclaims) report.Row {
-		return r.row(what, r.afterNode).Within("median kill time ≤ 1/10 of the kubelet alone", report.Median(r.afterNode) <= report.Median(kubelet.afterRequest)/10)
+		return r.row(what).Within("median kill time ≤ 1/10 of the kubelet alone", report.Median(r.killTime) <= report.Median(kubelet.killTime)/10)
 	}
 	page.Add(report.Section{
 		Title: "A reclaim",
@@ -68,16 +68,15 @@ func measureReclaims(b *testing.B, page *report.Page) {
 		How: fmt.Sprintf("A container with systemd runs the agent's DaemonSet and %d pods that ignore SIGTERM, each using 5 %% of a CPU. %s "+
 			"The pods use the host network, so kube-router does not run. In a container, the agent polls every 250 ms instead of receiving process events. "+
 			"Each cell shows the median and the range of %d runs. Zombies count as ended. Budgets are checked before rounding.\n\n"+
-			"The *kill time* ends with the last pod process. It starts with the deletion of the Node, which triggers the guard. "+
-			"In the last row, the machine has custom clean-up commands, so the kubelet kills all pods except the agent's, and the Node is deleted afterwards. "+
-			"That row's kill time starts when the reclaim request is stored.\n\n"+
+			"In every row, the *kill time* starts when the reclaim request is stored, and ends with the last pod process. "+
+			"In the last row, the machine has custom clean-up commands, so the kubelet kills all pods except the agent's, and the Node is deleted afterwards.\n\n"+
 			"The host [shares its CPUs](bottlenecks.md#killing-pods-on-a-busy-machine) with both control planes, and uses cgroup %s. "+
 			"With v1, the guard lists and signals each process; with v2, one write kills all of them.",
 			busyPods, programs, reclaimRuns, cgroupVersion()),
 		Columns: []string{"`java` → Node gone", "`java` → last pod process ended", "kill time"},
 		Rows: []report.Row{
 			budgeted("the owner's program is idle", idle), budgeted("k0smotron cannot log in", withoutSSH),
-			budgeted("the owner's program uses all CPUs", busy), kubelet.row("the kubelet alone", kubelet.afterRequest),
+			budgeted("the owner's program uses all CPUs", busy), kubelet.row("the kubelet alone"),
 		},
 	})
 }
@@ -89,21 +88,21 @@ func cgroupVersion() string {
 	return "v2"
 }
 
-// reclaims are the times of several runs. afterNode and afterRequest end with the last pod process.
-type reclaims struct{ nodeGone, podsDead, afterNode, afterRequest []time.Duration }
+// reclaims are the times of several runs. killTime is from the stored request to the last pod process.
+type reclaims struct{ nodeGone, podsDead, killTime []time.Duration }
 
 func (s *environment) repeat(reclaim func() reclaimTimes) (r reclaims) {
 	for range reclaimRuns {
 		s.lendAgain()
 		t := reclaim()
 		r.nodeGone, r.podsDead = append(r.nodeGone, t.nodeGone), append(r.podsDead, t.podsDead)
-		r.afterNode, r.afterRequest = append(r.afterNode, t.podsDead-t.nodeGone), append(r.afterRequest, t.podsDead-t.requested)
+		r.killTime = append(r.killTime, t.podsDead-t.requested)
 	}
 	return r
 }
 
-func (r reclaims) row(what string, killTimes []time.Duration) report.Row {
-	return report.Row{What: what, Cells: []string{seconds(r.nodeGone...), seconds(r.podsDead...), seconds(killTimes...)}}
+func (r reclaims) row(what string) report.Row {
+	return report.Row{What: what, Cells: []string{seconds(r.nodeGone...), seconds(r.podsDead...), seconds(r.killTime...)}}
 }
 
 func measureOutages(b *testing.B, page *report.Page) {
