@@ -44,6 +44,8 @@ func rules() map[string][]story {
 		},
 		"it was woken, and goes off again": {
 			{facts: facts{0: off, 11: on, 12: off, 33: on, 34: off, 75: on}, want: []int{10, 32, 74}},
+			// Its kubelet has not reported in between, so the delay must not count from SilentSince.
+			{facts: facts{0: off, 11: on, 30: {Due: true, Silent: true, Joined: true, SilentSince: at(0)}, 51: on}, want: []int{10, 50}},
 			{stored: Record{Woken: 40}, facts: facts{0: off, 4*hour + 1: on}, want: []int{4 * hour}},
 			{facts: facts{0: off, 11: lent(11), 72: off, 83: on}, want: []int{10, 82}},
 			{facts: facts{0: off, 11: on, 12: closed, 13: off, 24: on}, want: []int{10, 23}},

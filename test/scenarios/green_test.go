@@ -187,3 +187,14 @@ func TestGreen_OrdinaryDaysRaiseNoAlert(t *testing.T) {
 		require.Equal(t, 1, late.Reclaims())
 	})
 }
+
+func TestGreen_DeletedMachineNoLongerCountsAsFailing(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		failWith(d.w, "patch ScheduledMachine", 0, webhookDown) // so it gets no finalizer
+		d.add("").w.Pass(2 * time.Minute)
+		require.Equal(t, 1.0, d.w.Metric(failing))
+		d.delete()
+		d.w.Pass(time.Minute)
+		require.Zero(t, d.w.Metric(failing))
+	})
+}
