@@ -9,3 +9,8 @@ const ConditionAwaitingProgress = "AwaitingProgress"
 // ReasonHostUnfit is the reason of the condition AwaitingProgress while the host refuses to join for a
 // cause that does not end by itself, such as a full disk. Ready then has ReasonHostRefuses.
 const ReasonHostUnfit = "HostUnfit"
+
+// ConditionHostUnfit, present while true: the host has refused to join for such a cause, and no later
+// attempt has passed that check. The condition stays while the host is off or the schedule is closed,
+// and ends when the machine is disabled. Its reason is ReasonHostRefuses.
+const ConditionHostUnfit = "HostUnfit"

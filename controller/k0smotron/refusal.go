@@ -104,6 +104,17 @@ func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool)
 	return "", false
 }
 
+// FailedPast reports whether a failed join has passed the check that caused an earlier refusal. Another
+// refusal only proves that the upload has worked, because the host stops at the first check that fails.
+func FailedPast(failureMessage, refusalMessage string) bool {
+	if exitStatus(failureMessage) == 0 {
+		return false
+	}
+	reason, refused := JoinRefusal(failureMessage)
+	uploadWorks := refusalMessage == HostNotWritable.Message() && reason != HostNotWritable
+	return !refused || uploadWorks
+}
+
 // NeedsPerson reports whether the refusal lasts until the host or the spec is corrected. The other
 // refusals follow from the owner's use of the host, and end by themselves.
 func (r JoinRefusalReason) NeedsPerson() bool {

@@ -76,6 +76,7 @@ func (s *scope) setConditions(current row, message string) {
 	shutsDown := slices.Contains([]state{leaving, deleting, rejoining}, s.state())
 	s.setWhileTrue(v1alpha1.ConditionShuttingDown, shutsDown && s.waiting.reason != "", s.waiting.reason, s.waiting.message)
 	s.setHostAway()
+	s.setHostUnfit()
 	if !s.deleted() { // schedule and taints are no longer evaluated
 		s.setSpecConditions()
 		s.set(v1alpha1.ConditionNodeTainted, s.nodeTainted())

@@ -14,13 +14,8 @@ import (
 	"5spot.finos.org/node-reclaim/controller/repair"
 )
 
-const (
-	// healthCheckInterval is the interval at which a host without a Ready Node is probed.
-	healthCheckInterval = 5 * time.Minute
-	// setUpTimeout is how long the commands of a join may run before repair.NodeTimeout begins. They may
-	// install drivers, or download k0s over a slow link.
-	setUpTimeout = time.Hour
-)
+// healthCheckInterval is the interval at which a host without a Ready Node is probed.
+const healthCheckInterval = 5 * time.Minute
 
 // inspectHost reads the infrastructure object and probes the host, if the Machine should work and no
 // kubelet reports for it.
@@ -71,10 +66,9 @@ func (r *Reconciler) expectsNode(ctx context.Context, s *scope) bool {
 		return true
 	}
 	_, _, overSSH := k0smotron.SSHAddress(s.infrastructure)
-	busy := k0smotron.FailureMessage(s.infrastructure) == "" && s.machineAge() < setUpTimeout
 	provisioned, _ := capi.InfrastructureReady(s.machine)
 	switch {
-	case !provisioned && busy, !provisioned && !overSSH:
+	case !provisioned && s.maySetUpSlowly(), !provisioned && !overSSH:
 		return false // a pool may be empty, and other providers may take an hour
 	case !overSSH, r.Hosts.Probe == nil:
 		return s.node == nil // the host of a silent Node may be asleep, and could not be cleaned

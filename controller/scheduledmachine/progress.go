@@ -6,7 +6,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
@@ -15,6 +14,9 @@ import (
 // machine.
 func (s *scope) setAwaitingProgress() {
 	found := cmp.Or(s.agentFault(), s.unexplainedWait())
+	if s.showEarlierRefusal() {
+		found = no(v1alpha1.ReasonHostUnfit, s.condition(v1alpha1.ConditionReady).message)
+	}
 	s.setWhileTrue(v1alpha1.ConditionAwaitingProgress, found != verdict{}, found.reason, found.message)
 }
 
@@ -51,14 +53,6 @@ func (s *scope) hostMayBeOff() bool {
 		return true
 	}
 	return s.node != nil && s.node.Silent && s.lacks == "" && s.shouldWork()
-}
-
-// maySetUpSlowly reports whether the operator's own commands or provider may still be at work.
-func (s *scope) maySetUpSlowly() bool {
-	if failed := s.infrastructure != nil && k0smotron.FailureMessage(s.infrastructure) != ""; failed || s.machineAge() >= setUpTimeout {
-		return false
-	}
-	return !k0smotron.GetsJoinCheck(s.sm) || k0smotron.HasOwnJoinCommands(s.sm)
 }
 
 // agentFault returns the condition AgentReady of a Ready Node whose owner lacks the protection that the

@@ -39,6 +39,8 @@ type scope struct {
 	taintErr error
 	// infrastructure is only read while no kubelet reports for a Machine that should work.
 	infrastructure *unstructured.Unstructured
+	// providerQueueMoves reports whether a Machine ahead of this one was set up within setUpTimeout.
+	providerQueueMoves bool
 	// lacks is the reason of the condition AwaitingNode, or "".
 	lacks string
 	// decision is that of package repair, if decided is true.

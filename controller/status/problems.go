@@ -97,7 +97,7 @@ func (m machine) stuck() *Problem {
 		return m.stuckWithoutRecord()
 	case wait.Reason == v1alpha1.ReasonAddressInUse: // a handover between two machines is not recorded
 		return problem(wait.Reason, "another machine uses the host", wait)
-	case m.lasts(wait, progressTimeout) && !m.isBeingRepaired():
+	case m.lasts(wait, ProgressTimeout) && !m.isBeingRepaired():
 		return m.describeWait(wait)
 	}
 	return nil
@@ -110,10 +110,12 @@ func (m machine) isBeingRepaired() bool {
 
 func (m machine) describeWait(wait metav1.Condition) *Problem {
 	switch {
+	case wait.Reason == v1alpha1.ReasonHostUnfit:
+		return problem(wait.Reason, "does not join: "+withoutTimeOfDay(wait.Message), wait)
 	case m.is(v1alpha1.ConditionShuttingDown):
 		return isNotRemoved(wait)
-	case wait.Reason == v1alpha1.ReasonHostUnfit, wait.Reason == v1alpha1.ReasonWaitingForInfrastructure:
-		return problem(wait.Reason, "does not join: "+wait.Message, wait) // these reasons have many causes
+	case wait.Reason == v1alpha1.ReasonWaitingForInfrastructure:
+		return problem(wait.Reason, "does not join: "+wait.Message, wait) // this reason has many causes
 	}
 	return takesNoPods(wait)
 }
@@ -123,9 +125,9 @@ func (m machine) stuckWithoutRecord() *Problem {
 	ready, shutdown := m.condition(v1alpha1.ConditionReady), m.condition(v1alpha1.ConditionShuttingDown)
 	blockers := []string{v1alpha1.ReasonInfrastructureStuck, v1alpha1.ReasonClusterGone, v1alpha1.ReasonDeletionHook}
 	switch created := m.status.LastScheduledTime; {
-	case slices.Contains(blockers, shutdown.Reason) && m.lasts(shutdown, progressTimeout):
+	case slices.Contains(blockers, shutdown.Reason) && m.lasts(shutdown, ProgressTimeout):
 		return isNotRemoved(shutdown)
-	case ready.Reason == v1alpha1.ReasonWaitingForBootstrap && created != nil && m.now.Sub(created.Time) >= progressTimeout:
+	case ready.Reason == v1alpha1.ReasonWaitingForBootstrap && created != nil && m.now.Sub(created.Time) >= ProgressTimeout:
 		return takesNoPods(ready)
 	}
 	return nil
@@ -138,7 +140,7 @@ func (m machine) stuckEmergency() *Problem {
 	switch {
 	case removal == nil, m.is(v1alpha1.ConditionHostAway), shutdown.Reason == v1alpha1.ReasonPaused:
 		return nil
-	case m.now.Sub(removal.ObservedAt.Time) < progressTimeout, !m.lasts(shutdown, progressTimeout):
+	case m.now.Sub(removal.ObservedAt.Time) < ProgressTimeout, !m.lasts(shutdown, ProgressTimeout):
 		return nil
 	case shutdown.Reason != "":
 		return isNotRemoved(shutdown)
@@ -158,7 +160,7 @@ func (m machine) replaced() *Problem {
 	case v1alpha1.ReasonAgentNotArmed:
 		found.Summary, found.OfAgent = "being replaced, because it had no armed agent", true
 	case v1alpha1.ReasonAddressInUse:
-		if !m.lasts(replacement, progressTimeout) {
+		if !m.lasts(replacement, ProgressTimeout) {
 			return nil // the Machine was not broken
 		}
 		found.Summary = "being replaced, because its host has moved"
@@ -168,7 +170,7 @@ func (m machine) replaced() *Problem {
 
 func (m machine) notClean() *Problem {
 	unclean := m.condition(v1alpha1.ConditionHostNotClean)
-	if unclean.Reason != v1alpha1.ReasonKubeletRuns || !m.lasts(unclean, progressTimeout) {
+	if unclean.Reason != v1alpha1.ReasonKubeletRuns || !m.lasts(unclean, ProgressTimeout) {
 		return nil
 	}
 	return problem(v1alpha1.ReasonHostNotClean, "has left its cluster, and k0s still runs on its host", unclean)

@@ -14,9 +14,9 @@ import (
 const (
 	// ArmingDelay is the time that the installation of an agent may take without being reported.
 	ArmingDelay = 2 * time.Minute
-	// progressTimeout applies to joins and deletions, which take about a minute. Together with the 15
+	// ProgressTimeout applies to joins and deletions, which take about a minute. Together with the 15
 	// minutes of FiveSpotMachineBlocked, it stays below half an hour.
-	progressTimeout = 10 * time.Minute
+	ProgressTimeout = 10 * time.Minute
 	// connectTimeout covers a restart of the controller or of the child cluster's API server.
 	connectTimeout = time.Minute
 	// providerTimeout covers a shared schedule that is deleted and created again.

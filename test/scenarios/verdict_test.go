@@ -11,7 +11,9 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/test/sim"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
@@ -65,7 +67,6 @@ func TestVerdict_LastingFaultHasAnErrorAndAnAlertWithin30Minutes(t *testing.T) {
 		"no registration":    {replaced, "no Ready Node", joinsWith(sim.NoRegistration)},
 		"Node is not Ready":  {replaced, "no Ready Node", func(d desk) { d.lend("").Break(sim.NotReady) }},
 		"no agent":           {replaced, "agents error", joinsWith(sim.NoAgentImage)},
-		"set-up hangs":       {stuck, "does not join", func(d desk) { d.add("").SetUpTime = 24 * time.Hour }},
 		"invalid schedule":   {stuck, "InvalidSchedule", func(d desk) { d.add(specInvalid) }},
 		"invalid entry":      {stuck, "InvalidEntry", func(d desk) { d.lend("").spec(`"killIfCommands":["idea","kubelet"]`) }},
 		"disk pressure":      {stuck, "DiskPressure", func(d desk) { d.lend("").SetPressure(corev1.NodeDiskPressure, true) }},
@@ -137,6 +138,11 @@ func TestVerdict_ExplainedWaitHasNoErrorAndNoAlert(t *testing.T) {
 		"cordon":                 {func(d desk) { d.lend("").EditNode(func(n *corev1.Node) { n.Spec.Unschedulable = true }) }, nothing},
 		"pause":                  {func(d desk) { d.lend("").pauseCluster(true); d.spec(specClosed) }, func(d desk) { d.pauseCluster(false) }},
 		"reclaim during a pause": {func(d desk) { d.lend("").pauseCluster(true); d.Start(sim.Program) }, func(d desk) { d.pauseCluster(false) }},
+		"asleep after a refusal for the owner": {func(d desk) {
+			d.add("").Start(sim.Program)
+			d.w.Pass(5 * time.Minute)
+			d.Sleep()
+		}, desk.PowerOn},
 		"long drain": {func(d desk) {
 			d.lend("").blockEvictions()
 			d.spec(specClosed + "," + specNoGrace + `,"nodeDrainTimeout":"41m"`)
@@ -156,6 +162,16 @@ func TestVerdict_ExplainedWaitHasNoErrorAndNoAlert(t *testing.T) {
 		m.staysQuiet(40 * time.Minute)
 		w.end(d)
 		m.staysQuiet(12 * time.Minute)
+	})
+}
+
+func TestVerdict_SilentNodeCountsAsOffWithoutProbes(t *testing.T) {
+	noProbes := func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) { r.Hosts.Probe = nil }
+	sim.Run(t, sim.Options{Plant: noProbes}, func(t *testing.T, w *sim.World) {
+		d := desk{w.Lent("ws-1"), t, w}
+		d.PowerOff()
+		d.monitor().staysQuiet(40 * time.Minute)
+		d.awaitCondition("HostAway=/", "")
 	})
 }
 

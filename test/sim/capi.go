@@ -71,6 +71,10 @@ func (c *clusterAPI) reconcile(name string, machine *unstructured.Unstructured) 
 			set(m, name+"-bootstrap", "spec", "bootstrap", "dataSecretName")
 			set(m, true, "status", "initialization", "bootstrapDataSecretCreated")
 		}
+		if provisioned && !flag(m, "status", "initialization", "infrastructureProvisioned") {
+			ready := map[string]any{"type": "InfrastructureReady", "status": "True", "lastTransitionTime": time.Now().UTC().Format(time.RFC3339)}
+			set(m, []any{ready}, "status", "conditions")
+		}
 		if provisioned {
 			set(m, true, "status", "initialization", "infrastructureProvisioned")
 			set(m, text(infrastructure, "spec", "providerID"), "spec", "providerID")

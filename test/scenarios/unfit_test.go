@@ -1,0 +1,115 @@
+package scenarios
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/controller/status"
+	"5spot.finos.org/node-reclaim/test/sim"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
+)
+
+func (d desk) isUnfit() bool { return blocked(d.Host) == v1alpha1.ReasonHostUnfit }
+
+// sleepUnfit has the host refuse, and suspend before it is reported.
+func (d desk) sleepUnfit() {
+	d.t.Helper()
+	d.add("").Refusal = hostscripts.StatusDiskFull
+	d.w.Pass(2 * time.Minute)
+	d.Sleep()
+	d.w.Pass(10 * time.Minute)
+	require.True(d.t, d.isUnfit())
+}
+
+func TestUnfitHost_StaysReportedByDayAndNight(t *testing.T) {
+	withDesk(t, func(t *testing.T, d desk) {
+		d.Refusal, d.SuspendAfter = hostscripts.StatusDiskFull, 20*time.Minute
+		d.Lock()
+		d.Sleep()
+		d.w.Add(d.Name, sim.WakeOnLAN, openAtNight)
+		d.w.At(time.Now().Add(13*time.Hour), func() { d.PowerOn(); d.Unlock() })
+		d.w.At(time.Now().Add(22*time.Hour), d.Lock)
+		d.w.Await("it refuses", 5*time.Minute, func() bool { return d.Condition("Ready").Reason == v1alpha1.ReasonHostRefuses })
+		refusedAt := time.Now().UTC()
+		d.monitor().awaitAlert(30 * time.Minute)
+		d.w.StopController()
+		d.w.StartController(sim.Flags{})
+		d.w.Always("it is reported", 14*time.Hour, d.isUnfit)
+
+		require.Equal(t, v1alpha1.PhaseInactive, d.SM().Status.Phase)
+		require.Contains(t, fmt.Sprint(check.Machine(d.SM(), time.Now())), refusedAt.Format(time.DateOnly)+": The host's disk")
+		require.Contains(t, status.NeedsPerson(&d.SM().Status, time.Now()).Message, refusedAt.Format("2006-01-02 15:04 MST"))
+		d.w.Always("it is reported", 12*time.Hour, d.isUnfit)
+		require.Greater(t, d.Machine().GetCreationTimestamp().Sub(refusedAt), 23*time.Hour, "it is tried again")
+	})
+}
+
+func TestUnfitHost_StaysReportedWithoutProofOfARepair(t *testing.T) {
+	each(t, map[string]func(desk){
+		"the owner works":     func(d desk) { d.PowerOn(); d.Start(sim.Program) },
+		"the spec changes":    func(d desk) { d.spec(specPreinstalled); d.PowerOn() },
+		"the schedule closes": func(d desk) { d.spec(specClosed) },
+		"a pause":             func(d desk) { d.pauseCluster(true) },
+	}, func(t *testing.T, d desk, _ string, change func(desk)) {
+		d.sleepUnfit()
+		change(d)
+		d.w.Always("it is reported", 30*time.Minute, d.isUnfit)
+		require.Contains(t, fmt.Sprint(check.Machine(d.SM(), time.Now())), "disk is too full")
+	})
+}
+
+func TestUnfitHost_IsForgotten(t *testing.T) {
+	each(t, map[string]func(desk){
+		"it joins":    func(d desk) { d.Refusal = 0; d.PowerOn() },
+		"disabled":    func(d desk) { d.spec(specDisabled) },
+		"kill switch": func(d desk) { d.spec(specKill) },
+	}, func(_ *testing.T, d desk, _ string, end func(desk)) {
+		d.sleepUnfit()
+		end(d)
+		d.w.Await("it is not reported", 5*time.Minute, func() bool { return !d.isUnfit() })
+		m := d.monitor()
+		m.staysQuiet(5 * time.Minute)
+		d.PowerOff()
+		m.staysQuiet(30 * time.Minute)
+	})
+}
+
+func TestUnfitHost_IsForgottenWhenALaterStepFails(t *testing.T) {
+	each(t, map[string]func(desk){
+		"a download after a full disk": func(d desk) {
+			d.sleepUnfit()
+			d.Refusal = hostscripts.StatusNoDownload
+		},
+		"the owner after an upload": func(d desk) {
+			d.Break(sim.NoSudo)
+			d.sleepUnfit()
+			d.Repair(sim.NoSudo)
+			d.Refusal = hostscripts.StatusProgramRuns
+		},
+	}, func(_ *testing.T, d desk, _ string, prepare func(desk)) {
+		prepare(d)
+		d.PowerOn()
+		d.w.Pass(5 * time.Minute)
+		d.awaitCondition("HostUnfit=/", "")
+	})
+}
+
+func TestUnfitHost_HidesNoOtherFault(t *testing.T) {
+	each(t, map[string]func(desk){
+		v1alpha1.ReasonInvalidSchedule:          func(d desk) { d.spec(specInvalid) },
+		v1alpha1.ReasonMachineDeleting:          func(d desk) { d.keepMachine().spec(specClosed) },
+		v1alpha1.ReasonWaitingForInfrastructure: func(d desk) { d.Break(sim.NoLogin) },
+	}, func(t *testing.T, d desk, reason string, begin func(desk)) {
+		d.sleepUnfit()
+		begin(d)
+		d.PowerOn()
+		d.w.Pass(13 * time.Minute)
+		require.Equal(t, reason, blocked(d.Host))
+		d.awaitCondition("HostUnfit=True/HostRefuses", "disk")
+	})
+}
