@@ -1,8 +1,10 @@
 package reclaimer
 
 import (
+	"context"
 	"fmt"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -45,4 +47,36 @@ func TestStop_DoesNotWriteIfOptedOutOrGone(t *testing.T) {
 			require.Len(t, a.patches, patches)
 		})
 	}
+}
+
+// The API server can store a write whose answer the agent never gets, even after the agent has stopped.
+func TestStop_WritesStandbyIfFirstWriteIsUnanswered(t *testing.T) {
+	for name, storedFirst := range map[string]bool{"stored before the stop": true, "arrives after the stop": false} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				a := start(t)
+				read, _ := a.Get(t.Context())
+				a.failWith(func() error { return context.Canceled })
+				a.see(node.Present)
+				synctest.Wait()
+				a.failWith(nil)
+				if !storedFirst {
+					a.stop()
+				}
+				_, err := a.Annotate(t.Context(), read, map[string]string{reclaim.AnnotationAgentState: `{"state":"armed"}`})
+				require.Equal(t, storedFirst, err == nil)
+				a.stop()
+				require.Contains(t, a.annotation(reclaim.AnnotationAgentState), `"state":"standby"`)
+			})
+		})
+	}
+}
+
+func TestStop_DoesNotWriteAfterUnseenOptOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		a.edit(func(n *node.Node) { n.Labels, n.Annotations = map[string]string{}, map[string]string{} })
+		a.stop()
+		require.Empty(t, a.annotation(reclaim.AnnotationAgentState))
+	})
 }

@@ -100,7 +100,10 @@ func (r *Reclaimer) announceStop(ctx context.Context) {
 	r.mode = watch.Mode{Name: "none", Why: "stopped"}
 	text := map[string]string{reclaim.AnnotationAgentState: r.stateText(Standby)}
 	read, err := r.view.Node, error(nil)
-	for read.UID == r.view.Node.UID && read.Annotations[reclaim.AnnotationAgentState] != "" {
+	// The view may lack the agent's first write. If that write has been stored, this one fails with a
+	// conflict and is repeated. If it is still in flight, it gets the conflict instead.
+	mayHaveState := r.ready || read.Annotations[reclaim.AnnotationAgentState] != ""
+	for mayHaveState {
 		if _, err = r.opts.Node.Annotate(ctx, read, text); !errors.Is(err, node.ErrConflict) {
 			break
 		}
@@ -108,6 +111,7 @@ func (r *Reclaimer) announceStop(ctx context.Context) {
 		if read, err = r.opts.Node.Get(ctx); err != nil {
 			break
 		}
+		mayHaveState = read.UID == r.view.Node.UID && read.Annotations[reclaim.AnnotationAgentState] != ""
 	}
 	if err != nil {
 		r.opts.Log.Debug("state annotation not written", "error", err)
