@@ -70,3 +70,10 @@ func TestObstacle_IsAConditionThatKeepsPodsAway(t *testing.T) {
 		require.Empty(t, NodeOf(node).Obstacle())
 	}
 }
+
+func TestObstacle_IgnoresTheCordonOfAnEmergencyRemoval(t *testing.T) {
+	node := &corev1.Node{Spec: corev1.NodeSpec{Unschedulable: true}}
+	require.Equal(t, v1alpha1.ReasonNodeCordoned, NodeOf(node).Obstacle())
+	node.Annotations = map[string]string{reclaim.AnnotationRequested: "true"}
+	require.Empty(t, NodeOf(node).Obstacle())
+}

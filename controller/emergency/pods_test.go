@@ -1,6 +1,7 @@
 package emergency
 
 import (
+	"context"
 	"strings"
 	"sync"
 	"testing"
@@ -84,4 +85,24 @@ func TestKillSwitch_WaitsTwoSecondsForFirstConnection(t *testing.T) {
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	record := f.stored().Status.Termination
 	require.Equal(t, 2*time.Second, record.MachineDeletedAt.Sub(record.ObservedAt.Time))
+}
+
+// laggingWatchCache is an API server whose watch cache has no objects yet.
+type laggingWatchCache struct{ client.Client }
+
+func (c laggingWatchCache) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	if raw := (&client.ListOptions{}).ApplyOptions(options).Raw; raw != nil && raw.ResourceVersion == "0" {
+		return nil
+	}
+	return c.Client.List(ctx, list, options...)
+}
+
+func TestReclaim_DeletesPodsThatTheWatchCacheLacks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.children.Connect(childcluster.Key(f.sm), f.child, laggingWatchCache{f.child})
+		require.NoError(t, f.reconcileUntilStable(f.reconciler()))
+		require.Zero(t, f.pods())
+		require.EqualValues(t, 3, f.stored().Status.Reclaim.PodsDeleted)
+	})
 }

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"context"
 	"crypto/ed25519"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,9 +15,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/ssh"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -129,4 +133,19 @@ func TestLend_CreatesNothingAfterMistakeOrDryRun(t *testing.T) {
 		require.Contains(t, fmt.Sprint(out, err), want)
 		require.Equal(t, 1, decode[statusResult](t, api, "status").Phases["Pending"], args)
 	}
+}
+
+// After a dry run the machine does not exist, so an API server rejects an apply of only some fields.
+func TestLend_AppliesNoRuntimeFieldsInADryRun(t *testing.T) {
+	incomplete := errors.New("spec.clusterName: Required value")
+	api := interceptor.NewClient(newAPI(), interceptor.Funcs{
+		Apply: func(context.Context, client.WithWatch, runtime.ApplyConfiguration, ...client.ApplyOption) error {
+			return incomplete
+		},
+	})
+	command := []string{"lend", "ws-1", "--address=ws-1.test", "--ssh-key", keyFile(t), "--for=1h", "--cluster-name=child", "--k0s-version=1.34.1"}
+	_, err := run(t, api, append(command, "--dry-run=server")...)
+	require.NoError(t, err)
+	_, err = run(t, api, command...)
+	require.ErrorIs(t, err, incomplete)
 }
