@@ -128,6 +128,14 @@ func checkSubstring(s string) string {
 	return ""
 }
 
+// doubtListSyntax is the warning about entries such as "[idea", "- idea" and "idea|steam".
+const doubtListSyntax = "looks like a list or a pattern, but is matched literally; write each program as a separate entry"
+
+// hasListSyntax reports whether an entry has the punctuation of a YAML list or of alternatives.
+func hasListSyntax(s string) bool {
+	return strings.ContainsAny(s, "|[]{}") || strings.HasPrefix(s, "(") || strings.HasPrefix(s, "- ")
+}
+
 // doubtCommand returns why a valid entry of match_commands is probably a mistake, or an empty string.
 func doubtCommand(s string) string {
 	switch bare := Bare(s); {
@@ -139,6 +147,8 @@ func doubtCommand(s string) string {
 		return "is compared letter by letter, not as a pattern; give the whole name, or search the arguments for its fixed part"
 	case strings.HasPrefix(bare, "=") || strings.HasPrefix(bare, "!"):
 		return "is taken literally, because entries have no operators; give the name alone"
+	case hasListSyntax(bare):
+		return doubtListSyntax
 	case bare != s:
 		return "also matches without the quotes and blanks around it; remove them"
 	}
@@ -159,6 +169,8 @@ func doubtSubstring(s string) string {
 		return "is one text, not a list; give each program an entry of its own"
 	case strings.Contains(s, "*") || strings.HasPrefix(s, "^") || strings.HasPrefix(s, "~/"):
 		return "is searched for letter by letter, without expanding *, ^ and ~; give only the fixed part"
+	case hasListSyntax(s):
+		return doubtListSyntax
 	}
 	return ""
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
@@ -89,7 +88,7 @@ func (o *lendOptions) addFlags(command *cobra.Command) {
 	flags.StringVar(&o.sources.URL, "k0s-url", "", "Download the k0s binary from this URL")
 	flags.StringVar(&o.sources.Bundle, "image-bundle", "", "Path to an image archive on the host")
 	flags.StringVar(&o.sources.Mirror, "registry-mirror", "", "URL of a mirror for all registries")
-	flags.StringArrayVar(&o.programs, "programs", nil, "Programs that reclaim the machine (spec.killIfCommands), for example idea,comm:code. An entry with comm: matches only the command name")
+	flags.StringArrayVar(&o.programs, "programs", nil, "Programs that reclaim the machine (spec.killIfCommands), for example comm:idea,comm:code. An entry with comm: matches only the command name")
 	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend while the screen is locked, and set returnAfter: 1h")
 	flags.StringVar(&o.networking, "host-networking", "", "IP address of the Node: Shared with the host, or Dedicated")
 	flags.StringVar(&o.duration, "for", "", "Open the schedule now for this long, for example 1h")
@@ -168,24 +167,6 @@ func (o *lendOptions) until(now time.Time) (time.Time, error) {
 		return time.Time{}, fmt.Errorf("--for %s: give a time from 1m to 7d, for example 1h", o.duration)
 	}
 	return now.Add(duration), nil
-}
-
-// entries returns the value for spec.killIfCommands, or nil to keep that of the model.
-func (o *lendOptions) entries() any {
-	if o.programs == nil {
-		return nil
-	}
-	entries := []any{}
-	for entry := range strings.FieldsFuncSeq(strings.Join(o.programs, ","), func(r rune) bool { return r == ',' || r == ';' }) {
-		entry = inventory.Clean(entry)
-		if name, prefixed := reclaim.NameOnly(entry); prefixed {
-			entry = reclaim.NamePrefix + inventory.Clean(name)
-		}
-		if entry != "" {
-			entries = append(entries, entry)
-		}
-	}
-	return entries
 }
 
 // hosts returns the host of the command line, or those of the inventory.

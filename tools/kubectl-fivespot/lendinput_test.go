@@ -188,7 +188,7 @@ func TestLend_ReadsAKeyOnce(t *testing.T) {
 }
 
 func TestLend_PrintsTextUnchanged(t *testing.T) {
-	model := like(t, "[idea, steam]", `["game\u00a0", "a\u200b\x7f\x9b\eb"]`)
+	model := like(t, "killIfCommands:", `killIfCommands: ["game\u00a0", "a\u200b\x7f\x9b\eb"] #`)
 	for _, format := range []string{"-o=json", "-o=yaml"} {
 		manifest, notes := dryRun(t, twoHosts, model, format)
 		var list v1alpha1.ScheduledMachineList

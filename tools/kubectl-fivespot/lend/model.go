@@ -41,13 +41,15 @@ func Sample() (Model, error) {
 		return Model{}, err
 	}
 	model, err := Parse(bytes.NewReader(manifest))
-	if err == nil {
-		model.remove("clusterName", "bootstrapSpec.spec.version", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone")
-		model.SetNamespace("")
-		// Every released CRD serves this version, and users' kustomize patches may select it.
-		model.SetAPIVersion(v1alpha1.GroupVersion.String())
+	if err != nil {
+		return Model{}, err
 	}
-	return model, err
+	model.remove("clusterName", "bootstrapSpec.spec.version", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone")
+	model.SetNamespace("")
+	// Every released CRD serves this version, and users' kustomize patches may select it.
+	model.SetAPIVersion(v1alpha1.GroupVersion.String())
+	// The released default. Unlike the sample's entries, it also works with controllers before 1.6.0.
+	return model, model.Set(map[string]any{"killIfCommands": []any{"idea", "steam"}})
 }
 
 // Parse returns the first ScheduledMachine of a manifest, which may be a List, and UTF-16 as PowerShell

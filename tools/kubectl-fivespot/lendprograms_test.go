@@ -1,0 +1,60 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/yaml"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+func lentPrograms(t *testing.T, flags ...string) (entries []string, notes string) {
+	t.Helper()
+	manifest, notes := lendOffline(t, flags...)
+	var list v1alpha1.ScheduledMachineList
+	require.NoError(t, yaml.Unmarshal([]byte(manifest), &list))
+	require.Len(t, list.Items, 1, notes)
+	return list.Items[0].Spec.KillIfCommands, notes
+}
+
+func TestLend_ReadsPastedLists(t *testing.T) {
+	for name, value := range map[string]string{
+		"commas":                  "comm:idea,steam",
+		"lines":                   "comm:idea\r\nsteam\r\n",
+		"YAML in brackets":        " [comm:idea, steam, ] ",
+		"YAML block":              "- comm:idea  # an IDE, by name\r\n    - 'steam'",
+		"YAML with its key":       "  killIfCommands: [comm:idea, steam]   # pods, never the program",
+		"YAML block with its key": "killIfCommands:\n- comm:idea\n- steam",
+		"JSON":                    `["comm:idea","steam"]`,
+		"indented JSON":           "\"killIfCommands\": [\n\t\"comm:idea\",\n\t\"steam\"\n]",
+		"typographic quotes":      "\ufeff[“comm:idea”,\u00a0“steam”]",
+		"quotes around the list":  "'[comm:idea, steam]'",
+		"a space after comm":      "[comm: idea, steam]",
+		"a block with that space": "- comm: idea\n- steam",
+	} {
+		t.Run(name, func(t *testing.T) {
+			entries, notes := lentPrograms(t, "--programs", value)
+			require.Equal(t, []string{"comm:idea", "steam"}, entries)
+			require.Empty(t, notes)
+		})
+	}
+}
+
+func TestLend_KeepsTheItemsOfAList(t *testing.T) {
+	entries, _ := lentPrograms(t, `--programs=["C:\\Games", "/opt/a,b"]`, "--programs=[yes, 010]", "--programs=--type=gpu")
+	require.Equal(t, []string{`C:\Games`, "/opt/a,b", "yes", "010", "--type=gpu"}, entries)
+}
+
+func TestLend_WarnsOfListsThatItCannotRead(t *testing.T) {
+	for _, value := range []string{"[idea, steam", "[idea],[steam]", "[idea steam]", "[idea; steam]", "{idea,steam}", "(idea, steam)", "idea|steam", "[st]team"} {
+		_, notes := lentPrograms(t, "--programs", value)
+		require.Contains(t, notes, "Warning: ", value)
+	}
+}
+
+// The sample, from which lend takes its other defaults, lists different programs.
+func TestLend_KeepsItsReleasedPrograms(t *testing.T) {
+	entries, _ := lentPrograms(t)
+	require.Equal(t, []string{"idea", "steam"}, entries)
+}
