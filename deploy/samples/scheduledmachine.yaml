@@ -1,5 +1,5 @@
 # A workstation that joins a cluster at night and on weekends, and leaves it at once when its owner
-# starts IntelliJ IDEA or Steam. docs/reference/api.md describes every field.
+# starts IntelliJ IDEA or a Steam game. docs/reference/api.md describes every field.
 apiVersion: 5spot.finos.org/v1beta1
 kind: ScheduledMachine
 metadata:
@@ -19,10 +19,11 @@ spec:
     # Dates on which the machine is not lent:
     # except: ["2027-12-24", "2027-12-31/2028-01-02"]
     timezone: Europe/Zurich
-  # The programs that reclaim the machine. List applications, not runtimes such as "java". A plain
-  # entry is also searched for in arguments, so "idea" matches "less ideas.md"; "comm:idea" matches
-  # the command name only. Entries are case-sensitive. Without any entry, no agent is installed.
-  killIfCommands: [idea, steam]
+  # The programs that reclaim the machine. List applications, not runtimes such as "java". An entry
+  # with "comm:" matches the command name only; the others are also searched for in the arguments.
+  # docs/reference/matching.md has entries for common programs. Entries are case-sensitive. Without
+  # any entry, no agent is installed.
+  killIfCommands: ["comm:idea", "com.intellij.idea.Main", "/reaper SteamLaunch"]
   # After a reclaim, the owner keeps the machine for this long. The machine then rejoins once the
   # schedule is open and no listed program is running.
   afterReclaim: Return
