@@ -231,6 +231,7 @@ check_match_commands() {
   [[ $bare != */* ]] || fault="a command name has no '/'; give the last part of the path, or use match_argv_substrings"
   [[ ! $bare =~ $MACHINERY && $bare != systemd && $bare != init ]] || fault="always runs on a node, so it can't show that the owner is back; remove it"
   [[ $bare == "$entry" ]] || doubt='also matches without the quotes and blanks around it; remove them'
+  check_list_syntax
   [[ $bare != [=!]* ]] || doubt='is taken literally, because entries have no operators; give the name alone'
   [[ $bare != *[*?]* && $bare != ^* ]] ||
     doubt='is compared letter by letter, not as a pattern; give the whole name, or search the arguments for its fixed part'
@@ -241,10 +242,16 @@ check_match_commands() {
 
 check_match_argv_substrings() {
   [[ -n $entry ]] || fault='an empty string would match every process; remove it'
+  check_list_syntax
   [[ $entry != *[*]* && $entry != ^* && $entry != [~]/* ]] ||
     doubt='is searched for letter by letter, without expanding *, ^ and ~; give only the fixed part'
   [[ $entry != *[,\;]' '* ]] || doubt='is one text, not a list; give each program an entry of its own'
   [[ $bare == "$entry" ]] || doubt='is searched for with the quotes and blanks around it; remove them unless the arguments have them'
+}
+
+check_list_syntax() {
+  [[ $bare != *['|[]{}']* && $bare != '('* && $bare != '- '* ]] ||
+    doubt='looks like a list or a pattern, but is matched literally; write each program as a separate entry'
 }
 
 # Blanks include no-break space, zero-width space and byte order mark; quotes the typographic ones.
