@@ -139,7 +139,7 @@ only() {
 }
 
 @test "Case 20: with hidepid it reports that other processes are hidden" {
-  ((EUID == 0)) || cannot "needs root"
+  namespace setpriv --reuid 65534 --regid 65534 --clear-groups true || cannot "needs root with the right to create namespaces"
   public
   run namespace bash -c 'mount -o remount,hidepid=2 /proc && setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; exit "$?"' \
     - "$PUBLIC/tool" --once --dry-run --config "$PUBLIC/reclaim.toml"
@@ -149,7 +149,7 @@ only() {
 }
 
 @test "an unprivileged user can match the programs of other users" {
-  ((EUID == 0)) || cannot "needs root, to run as another user"
+  as_nobody true || cannot "needs root, to run as another user"
   idler
   own long-enough-a-name
   config "match_commands = ['$OWN']"

@@ -57,9 +57,8 @@ patient() {
 public() {
   PUBLIC=$(mktemp -d)
   chmod 755 "$PUBLIC"
-  cp "$TOOL" "$PUBLIC/tool"
-  cp "$CONFIG" "$PUBLIC/reclaim.toml"
-  chmod 644 "$PUBLIC/reclaim.toml"
+  install -m 755 "$TOOL" "$PUBLIC/tool"
+  install -m 644 "$CONFIG" "$PUBLIC/reclaim.toml"
 }
 
 as_nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }

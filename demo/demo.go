@@ -40,7 +40,7 @@ type demo struct {
 	host       *workstation.Workstation
 	sm         *v1alpha1.ScheduledMachine
 	began      time.Time
-	javaPID    int
+	program    *process.Process // java
 	process.Cleanup
 }
 

@@ -28,7 +28,7 @@ Everything keeps running until Ctrl-C. In another terminal:
   kubectl -n %[4]s wait sm %[5]s --for=jsonpath={.status.phase}=Active --timeout=2m
   kubectl -n %[4]s events --for scheduledmachine/%[5]s
   kubectl --kubeconfig %[6]s get nodes,pods -A   # the child cluster
-`, filepath.Dir(d.env.Management.Kubectl()), filepath.Dir(plugin), management, testenv.Namespace, nodeName, child, d.javaPID)
+`, filepath.Dir(d.env.Management.Kubectl()), filepath.Dir(plugin), management, testenv.Namespace, nodeName, child, d.program.PID())
 	<-ctx.Done()
 	fmt.Println("Stopping and removing everything.")
 	return nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/test/framework/idle"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
@@ -80,18 +81,18 @@ func (d *demo) writeConfig() error {
 
 func (d *demo) java() string { return d.dir.Join("java") }
 
-// startJava starts a copy of sleep that is named java. It returns the time just before exec.
+// startJava starts an idle program that is named java. It returns the time just before exec.
 func (d *demo) startJava() (time.Time, error) {
-	java, err := workstation.CopyOfSleep(d.dir.Join(), "java")
+	java, err := idle.Install(d.dir.Join(), "java")
 	if err != nil {
 		return time.Time{}, err
 	}
-	p, err := process.Start(exec.Command(java, "600"))
+	p, err := process.Start(idle.Command(java))
 	if err != nil {
 		return time.Time{}, err
 	}
 	d.Add(p.Stop)
-	d.javaPID = p.PID()
-	d.say("java is running on the workstation, pid %d", d.javaPID)
+	d.program = p
+	d.say("java is running on the workstation, pid %d", p.PID())
 	return p.Started, nil
 }

@@ -19,7 +19,7 @@ import (
 // poll is the polling interval, and so the precision of the times that the demo measures itself.
 const poll = 5 * time.Millisecond
 
-// await waits for a condition of the ScheduledMachine. It ends early if a server exits.
+// await waits for a condition of the ScheduledMachine. It ends early if java or a server exits.
 func (d *demo) await(ctx context.Context, timeout time.Duration, what string, condition wait.ConditionWithContextFunc) error {
 	err := process.Await(ctx, timeout, poll, what, func(ctx context.Context) (bool, error) {
 		if err := d.exited(); err != nil {
@@ -33,8 +33,11 @@ func (d *demo) await(ctx context.Context, timeout time.Duration, what string, co
 	return nil
 }
 
-// exited returns an error with the last lines of a server that has exited.
+// exited returns an error with the last lines of java or a server, if one has exited.
 func (d *demo) exited() error {
+	if d.program != nil && !d.program.Running() {
+		return d.program.Exited()
+	}
 	if d.controller == nil {
 		return nil // the errors of the start have these lines
 	}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"5spot.finos.org/node-reclaim/agent/proctest"
+	"5spot.finos.org/node-reclaim/test/framework/idle"
 )
 
 // The result of explain must not depend on the rights of the user: the agent itself has a single
@@ -24,15 +25,17 @@ func TestCase48_ExplainAgreesWithTheAgent(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	require.NoError(t, os.Chmod(dir, 0o755)) // another user has to get there
-	program, config := filepath.Join(dir, "victoria-metrics-prod"), filepath.Join(dir, "reclaim.toml")
-	sleep, err := os.ReadFile("/bin/sleep")
+	program, err := idle.Install(dir, "victoria-metrics-prod")
 	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(program, sleep, 0o755))
-	require.NoError(t, os.WriteFile(config, []byte("match_commands = ['victoria-metrics-prod']\n"), 0o644))
+	config := filepath.Join(dir, "reclaim.toml")
+	require.NoError(t, os.WriteFile(config, []byte("match_commands = ['victoria-metrics-prod']\n"), 0o600))
+	require.NoError(t, os.Chmod(config, 0o644))
 
 	for name, fires := range map[string]bool{program: true, "renamed": false} {
-		otherUser := &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65533, Gid: 65533}}
-		owner := proctest.StartCommand(t, &exec.Cmd{Path: program, Args: []string{name, "600"}, SysProcAttr: otherUser})
+		cmd := idle.Command(program)
+		cmd.Args[0] = name
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65533, Gid: 65533}}
+		owner := proctest.StartCommand(t, cmd)
 		t.Setenv("EXPLAIN", strconv.Itoa(owner.Pid)+" "+config)
 		answers := []string{
 			answer(proctest.RunInNamespaces(t, "TestExplainOnce", 0)),

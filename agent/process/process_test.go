@@ -15,6 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/agent/match"
 	"5spot.finos.org/node-reclaim/agent/proctest"
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/test/framework/idle"
 )
 
 // commands and substrings are the C{…} and A{…} of testdata/cases.md.
@@ -101,11 +102,9 @@ func TestReader_RealProcesses(t *testing.T) {
 		"a name with a newline":                {"two\nlines", nil, commands("two\nlines"), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			path := proctest.Copy(t, tt.program)
-			if tt.argv == nil {
-				tt.argv = []string{path}
-			}
-			p := proctest.Start(t, path, append(tt.argv, "600")...)
+			cmd := proctest.Idle(t, tt.program)
+			copy(cmd.Args[:1], tt.argv)
+			p := proctest.StartCommand(t, cmd)
 			require.Equal(t, tt.want, matches(t, fs, p.Pid, tt.matcher))
 		})
 	}
@@ -114,10 +113,8 @@ func TestReader_RealProcesses(t *testing.T) {
 func TestCase5_StartedThroughProcSelfExe(t *testing.T) {
 	// A shell that executes itself this way has the command name exe. The built-in read waits
 	// without a child process.
-	dash, err := os.ReadFile("/bin/dash")
+	path, err := idle.Install(t.TempDir(), "idea")
 	require.NoError(t, err)
-	path := filepath.Join(t.TempDir(), "idea")
-	require.NoError(t, os.WriteFile(path, dash, 0o755))
 	cmd := &exec.Cmd{Path: path, Args: []string{"/opt/idea/bin/idea", "-c", `exec /proc/self/exe -c 'echo; read x' /idea/bin/`}}
 	started, stdin := startWaiting(t, cmd)
 	defer stdin()
@@ -129,7 +126,7 @@ func TestCase5_StartedThroughProcSelfExe(t *testing.T) {
 
 func TestCase7_ScriptIsNamedAfterItsFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "idea.sh")
-	require.NoError(t, os.WriteFile(path, []byte("#!/bin/dash\necho\nread x\n"), 0o755))
+	require.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\necho\nread x\n"), 0o755))
 	pid, stdin := startWaiting(t, exec.Command(path))
 	defer stdin()
 	fs := open(t, "/proc")
@@ -173,7 +170,7 @@ func TestCase13_VeryLongArguments(t *testing.T) {
 		require.True(t, matches(t, fs, pid, substrings("org.blender.Main")), "process %d", pid)
 	}
 	argument := strings.Repeat("x", 120_000) // the kernel allows 128 KiB for one
-	pid, end := startWaiting(t, exec.Command("/bin/dash", "-c", "echo; read x", argument, argument, "org.blender.Main"))
+	pid, end := startWaiting(t, exec.Command("/bin/sh", "-c", "echo; read x", argument, argument, "org.blender.Main"))
 	defer end()
 	require.True(t, matches(t, open(t, "/proc"), pid, substrings("org.blender.Main")))
 }
@@ -211,7 +208,8 @@ func TestCase15_UnreadableProcessesAreSkipped(t *testing.T) {
 }
 
 func TestCase16_AnExitedProcessThatWasNotReaped(t *testing.T) {
-	cmd := exec.Command(proctest.Copy(t, "java"), "0")
+	cmd := proctest.Idle(t, "java")
+	cmd.Stdin = nil // it exits at the end of its input
 	require.NoError(t, cmd.Start())
 	defer func() { _ = cmd.Wait() }()
 	fs := open(t, "/proc")
@@ -314,7 +312,7 @@ func TestOpen_NamesAMissingRoot(t *testing.T) {
 }
 
 func TestReader_DistinguishesAForkFromAStart(t *testing.T) {
-	cmd := exec.Command("/bin/dash", "-c", "(read pid rest </proc/self/stat; echo $pid; read x); :")
+	cmd := exec.Command("/bin/sh", "-c", "(read pid rest </proc/self/stat; echo $pid; read x); :")
 	stdin, err := cmd.StdinPipe()
 	require.NoError(t, err)
 	stdout, err := cmd.StdoutPipe()

@@ -133,11 +133,11 @@ func TestCase41_IgnoresHelpersOfTheKernel(t *testing.T) {
 
 func TestCase44_AScriptThatEnvHasStarted(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "idea")
-	require.NoError(t, os.WriteFile(path, []byte("#!/usr/bin/env dash\necho\nread x\n"), 0o755))
+	require.NoError(t, os.WriteFile(path, []byte("#!/usr/bin/env bash\necho\nread x\n"), 0o755))
 	pid, end := startWaiting(t, exec.Command(path))
 	defer end()
 	fs := open(t, "/proc")
-	require.Equal(t, "dash", all(t, fs, pid).Comm)
+	require.Equal(t, "bash", all(t, fs, pid).Comm)
 	require.True(t, matches(t, fs, pid, commands("idea")))
 	require.False(t, matches(t, fs, pid, commands("ide")))
 }

@@ -10,25 +10,19 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/test/framework/idle"
 )
 
-// Copy copies /bin/sleep to a file with this name, and returns its path.
-func Copy(t testing.TB, name string) string {
+// Idle returns the command of an idle program with this name.
+func Idle(t testing.TB, name string) *exec.Cmd {
 	t.Helper()
-	program, err := os.ReadFile("/bin/sleep")
+	path, err := idle.Install(t.TempDir(), name)
 	require.NoError(t, err)
-	path := filepath.Join(t.TempDir(), name)
-	require.NoError(t, os.WriteFile(path, program, 0o700))
-	return path
+	return idle.Command(path)
 }
 
-// Start runs a program until the test ends. argv[0] need not be its path.
-func Start(t testing.TB, path string, argv ...string) *os.Process {
-	t.Helper()
-	return StartCommand(t, &exec.Cmd{Path: path, Args: argv})
-}
-
-// StartCommand is Start for a command with further settings.
+// StartCommand runs a command until the test ends.
 func StartCommand(t testing.TB, cmd *exec.Cmd) *os.Process {
 	t.Helper()
 	require.NoError(t, cmd.Start())
@@ -44,11 +38,10 @@ func StartCommand(t testing.TB, cmd *exec.Cmd) *os.Process {
 	return cmd.Process
 }
 
-// Sleeper runs a copy of /bin/sleep with this name until the test ends.
+// Sleeper runs an idle program with this name until the test ends.
 func Sleeper(t testing.TB, name string) *os.Process {
 	t.Helper()
-	path := Copy(t, name)
-	return Start(t, path, path, "600")
+	return StartCommand(t, Idle(t, name))
 }
 
 const subprocessEnv = "FIVESPOT_TEST_SUBPROCESS"

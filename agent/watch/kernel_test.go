@@ -177,8 +177,8 @@ func (a *agent) sleeps() bool {
 // burst executes n programs, with a shell that replaces itself repeatedly.
 func burst(t *testing.T, n int) {
 	t.Helper()
-	const again = `[ "$1" = 0 ] || exec /bin/dash -c "$0" "$0" $(($1-1))`
-	require.NoError(t, exec.Command("/bin/dash", "-c", again, again, strconv.Itoa(n)).Run())
+	const again = `[ "$1" = 0 ] || exec /bin/sh -c "$0" "$0" $(($1-1))`
+	require.NoError(t, exec.Command("/bin/sh", "-c", again, again, strconv.Itoa(n)).Run())
 }
 
 func TestCase21_AnotherPIDNamespace(t *testing.T) {

@@ -26,7 +26,8 @@ func TestCleanUp_RemovesOnlyNetworkNamespacesOfPods(t *testing.T) {
 // linkDataDirectory lends a host whose --data-dir is a symbolic link to an empty directory.
 func (h *host) linkDataDirectory(t *testing.T) {
 	t.Helper()
-	require.NoError(t, os.MkdirAll(h.root+"/srv/my disk/k0s", 0o710))
+	require.NoError(t, os.MkdirAll(h.root+"/srv/my disk/k0s", 0o700))
+	require.NoError(t, os.Chmod(h.root+"/srv/my disk/k0s", 0o710))
 	require.NoError(t, os.Symlink("my disk/k0s", h.root+"/srv/link"))
 	status, output := h.joinAs(t, Join{Directories: []string{"/srv/link"}})
 	require.Zero(t, status, output)

@@ -16,6 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/idle"
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
 )
 
@@ -25,9 +26,9 @@ const needle = "bench-needle"
 // bench is a part of the benchmark. What its methods start ends with it.
 type bench struct{ report.Bench }
 
-// needle returns the path of a copy of sleep that matches.
+// needle returns the path of an idle program that matches.
 func (b bench) needle() string {
-	path, err := workstation.CopyOfSleep(b.TempDir(), needle)
+	path, err := idle.Install(b.TempDir(), needle)
 	b.OK(err)
 	return path
 }
@@ -62,6 +63,13 @@ func (b bench) reader() *process.Reader {
 // start starts a process. The caller has to end it.
 func (b bench) start(command ...string) *exec.Cmd {
 	cmd := exec.CommandContext(b.Ctx, command[0], command[1:]...)
+	b.OK(cmd.Start())
+	return cmd
+}
+
+// startIdle is start for an idle program.
+func (b bench) startIdle(path string) *exec.Cmd {
+	cmd := idle.Command(path)
 	b.OK(cmd.Start())
 	return cmd
 }

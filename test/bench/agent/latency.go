@@ -35,7 +35,7 @@ func (b bench) seen(poll bool, n int) []time.Duration {
 	report.Receive(b.Bench, "the detection mode", o.Modes())
 	return b.Repeat(n, func() time.Duration {
 		drop(o.Matches()) // one process may be reported twice, and an unread match would block others
-		began, cmd := time.Now(), b.start(program, "60")
+		began, cmd := time.Now(), b.startIdle(program)
 		defer end(cmd)
 		for {
 			if m := report.Receive(b.Bench, "a match", o.Matches()); m.PID == cmd.Process.Pid {
@@ -87,7 +87,7 @@ func (b bench) annotate(w *workstation.Fixture) []time.Duration {
 		b.OK(errors.Join(w.Clear(b.Ctx), w.Await(b.Ctx, "armed")))
 		b.Wait(pauseBetween) // the agent reads all processes after arming
 		drop(events.ResultChan())
-		began, cmd := time.Now(), b.start(w.Owner, "60")
+		began, cmd := time.Now(), b.startIdle(w.Owner)
 		defer end(cmd)
 		for node := (*corev1.Node)(nil); node == nil || node.Annotations[reclaim.AnnotationRequested] != "true"; {
 			node, _ = report.Receive(b.Bench, "the request", events.ResultChan()).Object.(*corev1.Node)

@@ -68,7 +68,7 @@ func (b bench) startOwner(loaded context.Context, w *workstation.Fixture, afterE
 			up, outages = time.Now(), outages+1
 			b.OK(w.ControlPlane.StopAPIServer())
 		}
-		began, cmd := time.Now(), b.start(w.Owner, "600")
+		began, cmd := time.Now(), b.startIdle(w.Owner)
 		if outage {
 			b.Wait(5 * time.Second)
 			b.OK(w.ControlPlane.StartAPIServer())

@@ -2,12 +2,12 @@ package main
 
 import (
 	"fmt"
-	"os/exec"
 	"slices"
 	"time"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/bench/report"
+	"5spot.finos.org/node-reclaim/test/framework/idle"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 	"5spot.finos.org/node-reclaim/test/framework/workstation"
@@ -61,7 +61,7 @@ func (d desk) awaitLent() {
 // startProgram starts the owner's program. After the removal it releases the workstation.
 func (d desk) startProgram() time.Duration {
 	d.awaitLent()
-	awaitGone, program := d.followNode(d.key.Name), exec.CommandContext(d.Ctx, d.host.Owner, "600")
+	awaitGone, program := d.followNode(d.key.Name), idle.Command(d.host.Owner)
 	began := time.Now()
 	d.OK(program.Start())
 	took := awaitGone(began)[0]

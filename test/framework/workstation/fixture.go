@@ -2,10 +2,9 @@ package workstation
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/idle"
 )
 
 // Fixture is a workstation for a benchmark.
@@ -13,7 +12,7 @@ type Fixture struct {
 	*Workstation
 	ControlPlane *controlplane.ControlPlane
 	// Agent is the path of the agent's binary. Owner is that of a program that the configuration
-	// matches, a copy of sleep.
+	// matches, for idle.Command.
 	Agent, Owner string
 }
 
@@ -28,19 +27,8 @@ func NewFixture(ctx context.Context, cp *controlplane.ControlPlane, owner string
 	if f.Agent, err = BuildAgent(ctx, w.dir); err != nil {
 		return nil, err
 	}
-	if f.Owner, err = CopyOfSleep(w.dir, owner); err != nil {
+	if f.Owner, err = idle.Install(w.dir, owner); err != nil {
 		return nil, err
 	}
 	return f, w.Match(owner)
-}
-
-// CopyOfSleep creates a program of that name in dir. Its argument is the number of seconds for
-// which it runs.
-func CopyOfSleep(dir, name string) (string, error) {
-	program, err := os.ReadFile("/bin/sleep")
-	if err != nil {
-		return "", err
-	}
-	path := filepath.Join(dir, name)
-	return path, os.WriteFile(path, program, 0o700)
 }

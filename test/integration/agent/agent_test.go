@@ -60,7 +60,7 @@ func TestAgent(t *testing.T) {
 		l.join("ws-37", owner(37))
 		l.await("armed")
 		require.NoError(t, cp.StopAPIServer())
-		sleeper(t, owner(37))
+		proctest.Sleeper(t, owner(37))
 		l.awaitLog("state=requesting")
 		seen := time.Now()
 		require.NoError(t, cp.StartAPIServer())
@@ -163,7 +163,7 @@ func leavesAgainAndAgain(l *lent, command string) {
 
 func findsWhatRuns(l *lent, command string) {
 	l.await("armed")
-	sleeper(l.t, command)
+	proctest.Sleeper(l.t, command)
 	n := l.await("requested")
 	require.Regexp(l.t, `"mode":"poll \(--poll is set(; `+unread+`)?\)"`, n.Annotations[reclaim.AnnotationAgentState])
 	l.awaitLog("match.source=sweep")
@@ -173,7 +173,7 @@ func reportsWhatRuns(l *lent, command string) {
 	l.await("armed")
 	added := "new" + command
 	l.stop() // a running agent could handle the program's event after the new entry
-	sleeper(l.t, added)
+	proctest.Sleeper(l.t, added)
 	l.start()
 	awaitFirstSweep(l.t, l.record())
 	require.NoError(l.t, l.Match(command, added))
@@ -188,7 +188,7 @@ func reportsWhatRuns(l *lent, command string) {
 	n = l.awaitText(reported)
 	require.NotContains(l.t, n.Annotations, reclaim.AnnotationRequested)
 
-	sleeper(l.t, added)
+	proctest.Sleeper(l.t, added)
 	require.Equal(l.t, "process-match: "+added, l.await("requested").Annotations[reclaim.AnnotationReason])
 }
 
@@ -196,7 +196,7 @@ func waitsForItsNode(l *lent, command string) {
 	n := l.await("armed")
 	require.NoError(l.t, l.Admin.Delete(l.t.Context(), n))
 	l.awaitLog("state=standby")
-	sleeper(l.t, command)
+	proctest.Sleeper(l.t, command)
 	_, err := l.Register(l.t.Context())
 	require.NoError(l.t, err)
 	l.await("requested") // found by the sweep after arming
@@ -238,15 +238,6 @@ func waitsForAWebhook(l *lent, command string) {
 			return false
 		}
 	}, waitTimeout, poll, "the webhook has no effect")
-	sleeper(l.t, command)
+	proctest.Sleeper(l.t, command)
 	l.await("requested") // a shorter timeout would cancel every attempt
-}
-
-// sleeper runs a program of that name. A copy could not be executed while a child of a parallel
-// test has inherited its descriptor, so it is a link.
-func sleeper(t *testing.T, name string) *os.Process {
-	t.Helper()
-	link := filepath.Join(t.TempDir(), name)
-	require.NoError(t, os.Symlink("/bin/sleep", link))
-	return proctest.Start(t, link, link, "3600")
 }

@@ -28,7 +28,7 @@ type waiting struct {
 func startWaiting(t *testing.T, name string) waiting {
 	t.Helper()
 	link := filepath.Join(t.TempDir(), name)
-	require.NoError(t, os.Symlink("/bin/sh", link))
+	require.NoError(t, os.Symlink("/bin/bash", link))
 	cmd := exec.Command(link, "-c", `read -r line; exec "$0" -c 'read -r line'`, link)
 	input, err := cmd.StdinPipe()
 	require.NoError(t, err)
