@@ -5,32 +5,45 @@ SHELL := /bin/bash
 
 # Releases and benchmarks are built like this. hack/quick.sh adds the settings of everything else.
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS 2>/dev/null || true)) -trimpath
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 # Pinned in tools/dev/go.mod. Built on first use, then taken from Go's build cache.
-TOOL := hack/quick.sh go tool -modfile=$(CURDIR)/tools/dev/go.mod
+TOOL := hack/quick.sh go tool -modfile=tools/dev/go.mod
 SCRIPTS = $(shell git ls-files -co --exclude-standard '*.sh' '*.bash' '*.bats' .ci/run)
 
 .PHONY: help
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
+# The other targets depend on one of these.
+.PHONY: prerequisites
+prerequisites:
+	@hack/prerequisites.sh
+build-agent build-controller build-plugin image-agent image-controller push trial: prerequisites
+check-release release release-manifests verify-release readme controlplane controlplane-node: prerequisites
+test-unit test-demo test-settings month fuzz bats lint generate verify: prerequisites
+
 .PHONY: build
 build: build-agent build-controller build-plugin ## Build the agent, the controller and the kubectl plugin, static, into bin/
 
 BIN ?= bin
+# For the shell, because the functions of make split a path at its spaces.
+absolute_bin = "$$(realpath -m '$(BIN)')"
 # -buildvcs also records tags, so the same commit would give other bytes once it is tagged.
 build_info = version=$(VERSION) commit=$(shell git rev-parse HEAD 2>/dev/null) \
   date=$(shell TZ=UTC git log -1 --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%cd 2>/dev/null)
 go_build = CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags '-s -w $(build_info:%=-X 5spot.finos.org/node-reclaim/internal/version.%)'
+build-agent: ## Build only the agent
 build-agent: PROGRAM := 5spot-reclaim-agent
+build-controller: ## Build only the controller
 build-controller: PROGRAM := 5spot-controller
+build-plugin: ## Build only the kubectl plugin
 build-plugin: PROGRAM := kubectl-fivespot
 build-plugin: SOURCE := tools/kubectl-fivespot
 .PHONY: build-agent build-controller build-plugin
 build-agent build-controller build-plugin: build-%:
-	$(go_build) -o $(BIN)/$(PROGRAM) ./$(or $(SOURCE),$*)
+	$(go_build) -o '$(BIN)'/$(PROGRAM) ./$(or $(SOURCE),$*)
 
 # The registry in the names of the images.
 REGISTRY ?= localhost
@@ -47,13 +60,13 @@ image-controller: ABOUT := -user 65532:65532 -about 'Adds workstations to child 
 # arm64 is cross-compiled. The builds are reproducible.
 .PHONY: image-agent image-controller
 image-agent image-controller: image-%:
-	for arch in $(ARCHES); do GOOS=linux GOARCH=$$arch $(MAKE) --no-print-directory build-$* BIN=$(BIN)/linux-$$arch; done
-	go run -C tools/image . -name '$(REGISTRY)/$(PROGRAM):$(VERSION)' -version '$(VERSION)' $(ABOUT) -out $(abspath $(BIN))/image/$(PROGRAM) \
-	  $(foreach arch,$(ARCHES),$(arch)=$(abspath $(BIN))/linux-$(arch)/$(PROGRAM))
+	for arch in $(ARCHES); do GOOS=linux GOARCH=$$arch $(MAKE) --no-print-directory build-$* BIN='$(BIN)'/linux-$$arch; done
+	go run -C tools/image . -name '$(REGISTRY)/$(PROGRAM):$(VERSION)' -version '$(VERSION)' $(ABOUT) -out $(absolute_bin)/image/$(PROGRAM) \
+	  $(foreach arch,$(ARCHES),$(arch)=$(absolute_bin)/linux-$(arch)/$(PROGRAM))
 
 .PHONY: push
 push: ## Push the images of `make image` or `make release` to the registry that they were built for
-	for program in 5spot-controller 5spot-reclaim-agent; do go run -C tools/image . -push $(abspath $(BIN))/image/$$program; done
+	for program in 5spot-controller 5spot-reclaim-agent; do go run -C tools/image . -push $(absolute_bin)/image/$$program; done
 
 .PHONY: trial
 trial: ## Build the images for one architecture and the plugin, push the images, and write the install files into bin/trial (REGISTRY, ARCH)
@@ -122,6 +135,10 @@ test-race: controlplane ## Run the tests of the agent and the controller, and th
 .PHONY: test-demo
 test-demo: ## Run the demo with the agent and with the shell tool
 	@hack/test-demo.sh
+
+.PHONY: test-settings
+test-settings: ## Run a few tests in imitations of Ubuntu and of a container; needs root
+	@hack/quick.sh hack/test-settings.sh
 
 .PHONY: month
 month: ## Simulate four weeks of lent workstations, into docs/benchmarks/month.md; fails when an invariant is violated (14 CPU-minutes)

@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
 # run.sh [FILE.bats…] runs the given tests of the shell tool, or all of them. It prints the total, and
 # on stderr a line for each file and the tests that have not passed. With CI set, a skipped test is a
-# failure, because a prerequisite may be missing.
+# failure, because a prerequisite may be missing. A FILE is relative to the current directory or to bats/.
 set -uo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")" || exit
-(($#)) || set -- ./*.bats
+here=$(dirname "${BASH_SOURCE[0]}")
+(($#)) || set -- "$here"/*.bats
+files=()
+for file; do
+  [[ -e $file || ! -e $here/$file ]] || file=$here/$file
+  files+=("$(realpath -e -- "$file")") || exit
+done
+cd "$here" || exit
 
-if ! directory=$(../hack/unpack.sh bats); then
-  echo "0 passed, 0 failed, $(cat "$@" | grep -c '^@test ') skipped"
-  [[ -z ${CI-} ]]
-  exit
-fi
-PATH=$PATH:$directory
+../hack/prerequisites.sh flock:util-linux pgrep:procps >&2 || exit
+PATH=$PATH:$(../hack/unpack.sh bats) || exit
 
 work=$(mktemp -d) || exit
 trap 'rm -rf "$work"' EXIT
@@ -36,4 +38,4 @@ run_file() {
 }
 
 # The files run at the same time, because many tests wait.
-for file; do run_file "$file" & done | ../hack/total.sh
+for file in "${files[@]}"; do run_file "$file" & done | ../hack/total.sh

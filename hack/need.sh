@@ -10,10 +10,14 @@ for need in "$@"; do
 done
 [ "${#missing[@]}" -gt 0 ] || exit 0
 
-if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then
-  echo "missing: ${missing[*]}; install the packages of these names, on Debian: sudo apt-get install ${missing[*]}" >&2
+if ! command -v apt-get >/dev/null; then
+  echo "missing: ${missing[*]}; install these packages, whose names may differ in your distribution" >&2
+  exit 1
+elif [ "$(id -u)" -ne 0 ]; then
+  echo "missing: ${missing[*]}; run: sudo apt-get install ${missing[*]}" >&2
   exit 1
 fi
 echo "installing ${missing[*]}"
 exec 9<"$(dirname "$0")" && flock 9 # apt-get does not wait for another one
+export DEBIAN_FRONTEND=noninteractive
 apt-get install --yes --quiet "${missing[@]}" || { apt-get update && apt-get install --yes --quiet "${missing[@]}"; }

@@ -50,6 +50,11 @@ await() { wait "$1" || record 1 '0 passed, 0 failed, 0 skipped'; }
 
 run_bats() {
   local total
+  if ! hack/unpack.sh bats >/dev/null; then
+    total=$(awk '/^@test / { print "bats\t-\tneeds bats: install the package of that name" }' bats/*.bats | tee -a "$work/skipped" | wc -l)
+    record 0 "0 passed, 0 failed, $total skipped"
+    return
+  fi
   total=$(bats/run.sh)
   record $? "$total"
 }

@@ -12,16 +12,16 @@ fi
 dir=${XDG_CACHE_HOME:-$HOME/.cache}/5spot/$package
 exec 9<"$(dirname "$0")" && flock 9 # as in need.sh
 if [ ! -x "$dir/usr/bin/$program" ]; then
-  work=$(mktemp -d)
+  mkdir -p "${dir%/*}"
+  work=$(mktemp -d "$dir.XXXXXX") # the mv of uutils cannot move broken links to another file system
   trap 'rm -rf "$work"' EXIT
   cd "$work"
   download() { apt-get -o APT::Sandbox::User=root --quiet download "$package"; } # the user _apt cannot write to $work
-  if ! { download || { apt-get update && download; }; } >&2; then
-    echo "missing: $program; apt-get cannot download Debian's package, so install $package" >&2
+  if ! command -v apt-get >/dev/null || ! { download || { apt-get update && download; }; } >&2; then
+    echo "missing: $program; install the package $package, for example with apt-get, dnf or pacman" >&2
     exit 1
   fi
   dpkg -x "$package"_*.deb unpacked
-  mkdir -p "${dir%/*}"
   rm -rf "$dir"
   mv unpacked "$dir"
 fi

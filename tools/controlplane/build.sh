@@ -38,6 +38,8 @@ conda=$(type -P micromamba || type -P mamba || type -P conda || true)
 cache=${XDG_CACHE_HOME:-${HOME:?HOME is not set; set it or XDG_CACHE_HOME}/.cache}/5spot
 assets_of() { echo "$cache/controlplane-kubernetes-$1-etcd-$etcd-capi-$capi-$(go env GOARCH)"; }
 
+[[ ${1:-} == where ]] || "$here/../../hack/prerequisites.sh" flock:util-linux pgrep:procps >&2
+
 requested=$(tr -d '[:space:]' <<<"${KUBERNETES_VERSION:-}")
 case $(minor_of "$requested") in
   "$(minor_of $older)") k8s=$older ;;

@@ -1,0 +1,54 @@
+# The make targets on a newcomer's computer. A stub replaces go, so nothing is compiled.
+load helpers
+
+setup() {
+  unset MAKEFLAGS MAKELEVEL BIN
+  export XDG_CACHE_HOME=$BATS_TEST_TMPDIR/cache
+  mkdir -p "$BATS_TEST_TMPDIR/"{bin,'two words'}
+  cd "$BATS_TEST_TMPDIR/two words" || return
+  cp -r "$ROOT"/{Makefile,go.mod,hack,bats} .
+  for name in awk bash cut dirname env flock id make mkdir mktemp pgrep realpath rm sed true; do
+    ln -s "$(type -P "$name")" "$BATS_TEST_TMPDIR/bin/$name"
+  done
+}
+
+# bare COMMAND… runs a command with only the stubs and the programs above on PATH.
+bare() { PATH=$BATS_TEST_TMPDIR/bin "$@"; }
+
+@test "every listed target names a missing Go first" {
+  run -0 bare make
+  [[ $output == *' build-agent '* ]]
+  targets=$(awk '$1 != "help" { print $1 }' <<<"$output")
+  for target in $targets; do
+    run -2 bare make --silent "$target"
+    [[ ${lines[0]} == 'missing: Go 1.'*'go is not on PATH'* ]]
+  done
+}
+
+@test "a Go that is too old is named" {
+  stub go '[[ $1 != version ]] || echo go version go1.19.8 linux/amd64'
+  run -2 bare make demo
+  [[ ${lines[0]} == 'missing: Go 1.'*' is go1.19)'* ]]
+}
+
+@test "make bats fails without bats and apt" {
+  stub go ''
+  run -2 bare make bats
+  [[ $output == *'missing: bats; install the package bats'* ]]
+}
+
+@test "a path with a space reaches go as one argument" {
+  stub go ''
+  run -0 bare make image push generate
+  run -0 calls go
+  [[ $output == *'two\ words/bin/image/'* ]]
+  [[ $output != *'/two '* ]]
+}
+
+@test "run.sh finds a file relative to the current directory or to its own" {
+  stub go ''
+  stub bats '[[ -f $3 ]] && echo "ok 1 found"'
+  run -0 --separate-stderr bats/run.sh bats/cli.bats cli.bats
+  [ "$output" = '2 passed, 0 failed, 0 skipped' ]
+  run -1 bats/run.sh absent.bats
+}
