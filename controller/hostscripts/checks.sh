@@ -97,7 +97,7 @@ gets_own_network() {
 check_network() {
   port=$(values free-port)
   if [ -n "$port" ] && is_listening "$port"; then
-    refuse "$PORT_IN_USE" "a program uses the kubelet's port $port; stop it, or choose another with --profile, or --port in --kubelet-extra-args, in spec.bootstrapSpec"
+    refuse "$PORT_IN_USE" "a program uses the kubelet's port $port; stop it, or set another port in spec.bootstrapSpec (--port in --kubelet-extra-args, or --profile)"
   fi
   check_firewall
 }
@@ -125,7 +125,7 @@ check_disks() {
   fi
   while IFS= read -r directory; do
     if has_less -Pk "$directory" $percent 1048576 || has_less -Pi "$directory" 5 0; then
-      refuse "$DISK_FULL" "the kubelet would take no pod, because the disk of ${directory:-/} is too full: it needs $percent% of the space plus 1 GiB, and 5% of the inodes; free some, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec"
+      refuse "$DISK_FULL" "the kubelet would reject pods, because the disk of ${directory:-/} is too full: $percent% of the space plus 1 GiB, and 5% of the inodes must be free; free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec"
     fi
     percent=10
   done <<LIST
@@ -136,10 +136,10 @@ LIST
 # check_host refuses if the cluster or its clean-up would take something from the owner.
 check_host() {
   if read_unit || [ -n "$(recorded machine)" ] || owner_has_k0s_controller || worker_runs; then
-    refuse "$OTHER_K0S" "it has a k0s of its owner or of another Machine; remove that one, or correct the address"
+    refuse "$OTHER_K0S" "k0s is already installed, by the owner or for another Machine; uninstall it, or correct the address in spec.infrastructureSpec"
   fi
   if [ -n "$(values kubelet-directory)" ] && owner_has_kubernetes; then
-    refuse "$OTHER_KUBELET" "a Kubernetes of its owner uses /var/lib/kubelet; remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"
+    refuse "$OTHER_KUBELET" "another Kubernetes installation uses /var/lib/kubelet; remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"
   fi
   if ! gets_own_network; then
     check_network
@@ -167,7 +167,7 @@ reserve_memory() {
   reserved_memory >"$here/reserved-memory"
   case $? in
     0) return ;;
-    3) refuse "$MEMORY_IN_USE" "the programs that run on it leave pods less than 256Mi of its memory; close some, or set spec.memoryReserve" ;;
+    3) refuse "$MEMORY_IN_USE" "running programs leave pods less than 256Mi of memory; close some, or set spec.memoryReserve" ;;
   esac
   reserve=$(values reserve)
   refuse "$RESERVE_TOO_LARGE" "spec.memoryReserve ${reserve:-by default} leaves pods less than 256Mi of its memory; set a lower value"

@@ -78,7 +78,7 @@ try() {
   fi
   (exec_client -n -q -t 10 -T 2)
   if [ ! -e $state/address ]; then
-    fail $NO_LEASE "DHCP gives $mac on $parent no address; the switch port and the DHCP server must allow this MAC address"
+    fail $NO_LEASE "$mac on $parent gets no DHCP lease; the switch port and the DHCP server must allow this MAC address"
   elif ! inside ip -4 route show default | grep -q .; then
     fail $NO_ROUTER "the DHCP lease for $mac on $parent has no router"
   elif [ ! -s $state/resolv.conf ]; then

@@ -143,13 +143,13 @@ func TestDedicated_FailedJoinNamesCauseAndCleansUp(t *testing.T) {
 		status                    int
 		commands, program, script string
 	}{
-		nodeMAC + " on eth0 no address": {StatusNoLease, "", "busybox", `[ "$1" != udhcpc ] || set -- "$@" -t 1 -T 1;` + original},
-		"needs udhcpc":                  {StatusNoDHCPClient, "", "busybox", "echo sh"},
-		"has a carrier":                 {StatusNoUplink, "office ip link set port0 down;", "", ""},
-		"has no router":                 {StatusNoRouter, "dhcp 'dns 192.0.2.1';", "", ""},
-		"has no name server":            {StatusNoNameServer, "dhcp 'router 192.0.2.1';", "", ""},
-		"needs systemd 242":             {StatusOldSystemd, "", "systemctl", "echo systemd 241"},
-		"no macvlan interface":          {StatusNoMacvlan, "ip link add br0 type bridge; ip link set eth0 master br0;", "", ""},
+		nodeMAC + " on eth0 gets no DHCP lease": {StatusNoLease, "", "busybox", `[ "$1" != udhcpc ] || set -- "$@" -t 1 -T 1;` + original},
+		"needs udhcpc":                          {StatusNoDHCPClient, "", "busybox", "echo sh"},
+		"has a carrier":                         {StatusNoUplink, "office ip link set port0 down;", "", ""},
+		"has no router":                         {StatusNoRouter, "dhcp 'dns 192.0.2.1';", "", ""},
+		"has no name server":                    {StatusNoNameServer, "dhcp 'router 192.0.2.1';", "", ""},
+		"needs systemd 242":                     {StatusOldSystemd, "", "systemctl", "echo systemd 241"},
+		"no macvlan interface":                  {StatusNoMacvlan, "ip link add br0 type bridge; ip link set eth0 master br0;", "", ""},
 	} {
 		t.Run(fmt.Sprint(test.status), func(t *testing.T) {
 			t.Parallel()

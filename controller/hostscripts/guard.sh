@@ -239,7 +239,7 @@ decide() {
     INSTALL_LIMIT=$GONE_DELAY
   fi
   case $node in
-    leaving) leave_after $GONE_DELAY "k0smotron has not done it" ;;
+    leaving) leave_after $GONE_DELAY "k0smotron has not run the clean-up" ;;
     replaced) leave "its Node has been replaced" ;;
     missing) leave_after $REGISTER_LIMIT "its Node does not exist" ;;
     uninstalled) leave_after $INSTALL_LIMIT "k0s is not installed" ;;

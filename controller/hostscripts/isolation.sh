@@ -11,7 +11,7 @@ systemd_version() { system systemctl --version | sed -n '1s/^systemd \([0-9]*\).
 # namespace_obstacle prints why the cluster cannot have a mount namespace of its own, if so.
 namespace_obstacle() {
   if [ -n "$(values runtime)" ]; then
-    echo "the runtime of --cri-socket has to see the mounts of the kubelet"
+    echo "the external runtime (--cri-socket) needs access to the mounts of the kubelet"
   elif [ ! -d "$root/run/systemd/system" ] || [ "$(systemd_version)" -lt 239 ]; then
     echo "the host does not run systemd 239 or later"
   elif [ ! -d "$root/opt/cni" ] && [ ! -w "$root/opt" ]; then
@@ -95,7 +95,7 @@ check_isolation() {
     return
   fi
   if [ -n "$obstacle" ]; then
-    refuse "$NO_MOUNT_NAMESPACE" "spec.hostIsolation $isolation needs a mount namespace, but $obstacle; change that, or set Mounts"
+    refuse "$NO_MOUNT_NAMESPACE" "spec.hostIsolation $isolation needs a mount namespace, but $obstacle; correct that, or lower spec.hostIsolation to Mounts"
   fi
   homes=$(homes)
   hidden=$(hidden_directories)

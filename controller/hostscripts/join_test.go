@@ -140,7 +140,7 @@ func TestJoin_KeepsK0sOfOtherMachine(t *testing.T) {
 	h.write(t, unitPath, strings.Replace(installed, "machine-name=ws-1", "machine-name=ws-11", 1))
 	status, output := h.join(t)
 	require.Equal(t, StatusOtherK0s, status, output)
-	require.Contains(t, output, "k0s of its owner or of another Machine")
+	require.Contains(t, output, "k0s is already installed")
 	require.NoFileExists(t, filepath.Join(h.root, "calls"))
 }
 

@@ -137,7 +137,7 @@ func TestJoin_RefusesDirectoriesOfOwnersCluster(t *testing.T) {
 		status int
 		owners []string
 	}{
-		"a k0s of its owner":        {StatusOtherK0s, []string{"run/k0s/status.sock", "var/lib/k0s/kubelet.conf"}}, // started without a service
+		"k0s is already installed":  {StatusOtherK0s, []string{"run/k0s/status.sock", "var/lib/k0s/kubelet.conf"}}, // started without a service
 		"remove --kubelet-root-dir": {StatusOtherKubelet, []string{"etc/systemd/system/k3s.service"}},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))

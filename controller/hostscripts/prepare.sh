@@ -86,11 +86,11 @@ prepare_host() {
   fi
   if ! prepare_firewall; then
     clean_up
-    refuse "$NO_NFTABLES" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or set Files"
+    refuse "$NO_NFTABLES" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or lower spec.hostIsolation to Files"
   fi
   if ! install_units; then
     clean_up
-    refuse "$WRITE_FAILED" "its units cannot be installed in $units"
+    refuse "$WRITE_FAILED" "the systemd units cannot be installed in $units"
   fi
   eviction_flags >"$here/eviction-flags"
   if ! has_own_network; then

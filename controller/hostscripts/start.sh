@@ -1,7 +1,7 @@
 #!/bin/sh
 # Finds out why a join fails. k0smotron reports only an exit status, and counts a k0s that exits at
 # its start as a success. A host that fails is cleaned.
-#   80  the server from which k0s is downloaded does not answer
+#   80  the download server for k0s does not answer
 #   81  k0s exits
 #   82  k0s exits, and the host has cgroup v1
 #   83  the API server of the cluster does not answer
@@ -49,7 +49,7 @@ check_address() {
 check_download() {
   url=$(recorded download)
   if [ -n "$url" ] && [ ! -x "$root$(recorded program)" ] && is_unreachable "$url"; then
-    fail $NO_DOWNLOAD "the server from which k0s is downloaded does not answer"
+    fail $NO_DOWNLOAD "the download server for k0s does not answer"
   fi
 }
 
@@ -59,9 +59,9 @@ check_service() {
   if ! system systemctl show --property=SubState k0sworker | grep -qE '=(auto-restart|failed)'; then
     return
   elif [ ! -e "$root/sys/fs/cgroup/cgroup.controllers" ] && ! grep -qs -e --ignore-pre-flight-checks "$unit"; then
-    fail $CGROUP_V1 "k0s exits, and this host has cgroup v1; see journalctl -u k0sworker"
+    fail $CGROUP_V1 "k0s exits, and this host has cgroup v1; see sudo journalctl -u k0sworker"
   fi
-  fail $K0S_EXITS "k0s exits; see journalctl -u k0sworker"
+  fail $K0S_EXITS "k0s exits; see sudo journalctl -u k0sworker"
 }
 
 check_k0s() {
@@ -86,6 +86,6 @@ case $1 in
   address) check_address ;;
   download) check_download ;;
   k0s) check_k0s ;;
-  no-address) fail $NO_ADDRESS "the cluster gets no address of its own" ;;
+  no-address) fail $NO_ADDRESS "the Node gets no dedicated IP" ;;
 esac
 exit 0

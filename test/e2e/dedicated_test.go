@@ -35,7 +35,7 @@ func TestDedicatedIP_WithTheSample(t *testing.T) {
 		{"without DHCP the join fails with that cause, and leaves the host clean", func(s *environment) {
 			s.lendWith(s.likeSample(samples + "/scheduledmachine-own-address.yaml"))
 			s.await("the join has failed", func() bool { return strings.Contains(s.machine().Status.Message, "no dedicated IP: no DHCP server") })
-			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "on br0 no address")
+			require.Contains(s, s.onHost("journalctl", "-t", "5spot-join"), "on br0 gets no DHCP lease")
 			s.await("the host is clean", s.lacksOwnAddress) // between two attempts
 			require.Nil(s, s.node())
 		}},
