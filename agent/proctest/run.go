@@ -65,6 +65,7 @@ func RunInNamespaces(t testing.TB, name string, namespaces uintptr) string {
 func RunAsNobody(t testing.TB, name string) string {
 	t.Helper()
 	const nobody = 65534
+	require.NoError(t, os.Chmod("/proc/self/exe", 0o755)) // the linker has applied the umask
 	return runSelf(t, name, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}})
 }
 
