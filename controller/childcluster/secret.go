@@ -65,8 +65,8 @@ func (c *Cache) kubeconfig(ctx context.Context, key ClusterKey) ([]byte, error) 
 	return secret.Data[SecretKey], nil
 }
 
-// referenced is kubeconfig for spec.kubeconfigSecretRef. It lists by name, because the controller's
-// role has no verb get for Secrets.
+// referenced reads the kubeconfig that spec.kubeconfigSecretRef names. It lists by name, because
+// the controller's role has no verb get for Secrets.
 func (c *Cache) referenced(ctx context.Context, name types.NamespacedName, key string) ([]byte, error) {
 	var found corev1.SecretList
 	switch err := c.Live.List(ctx, &found, client.InNamespace(name.Namespace), client.MatchingFields{"metadata.name": name.Name}); {

@@ -9,9 +9,10 @@ import (
 )
 
 const (
-	// followUpDelay is the requeue delay of the steps after the deletes. They have the lowest
-	// priority.
+	// followUpDelay is the requeue delay of the steps after the deletes.
 	followUpDelay = time.Millisecond
+	// followUpPriority is the queue priority of these steps, the lowest that spec.priority allows.
+	followUpPriority = 0
 	// followUpTimeout is the time after which these steps no longer wait for the deletes of other
 	// machines.
 	followUpTimeout = 5 * time.Second
@@ -25,7 +26,7 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 	r.findNode(ctx, s)
 	r.handleNewNode(ctx, s)
 	if r.yields(s) {
-		return ctrl.Result{RequeueAfter: pollInterval, Priority: new(int)}, nil
+		return ctrl.Result{RequeueAfter: pollInterval, Priority: new(followUpPriority)}, nil
 	}
 	first := !s.recorded
 	wait, err := r.removeUrgently(ctx, s)
@@ -41,7 +42,7 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 		}
 		return ctrl.Result{RequeueAfter: wait}, nil
 	case first:
-		return ctrl.Result{RequeueAfter: followUpDelay, Priority: new(int)}, nil
+		return ctrl.Result{RequeueAfter: followUpDelay, Priority: new(followUpPriority)}, nil
 	}
 	r.copyHold(ctx, s)
 	if wait, err := await(ctx, s, r.awaitEvents, r.awaitPods, r.awaitMachine); wait > 0 || err != nil {
@@ -65,8 +66,9 @@ func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duratio
 	return wait, errors.Join(err, s.cleared())
 }
 
-// deleteNodeAndMachine waits for the removal record and, in special cases, for four steps that make no
-// request otherwise.
+// deleteNodeAndMachine stores the removal record, and then deletes both objects. In special cases it
+// first waits for the host, the child cluster's connection, the volumes or the kubelet. In the usual
+// case these four steps make no API request.
 func (r *Reconciler) deleteNodeAndMachine(ctx context.Context, s *scope) (time.Duration, error) {
 	if err := r.storeRecord(ctx, s); err != nil {
 		return 0, err

@@ -43,15 +43,15 @@ func GetsCleanUp(sm *v1alpha1.ScheduledMachine) bool {
 
 // CleanUpKillsPods reports whether an existing Machine was created with these clean-up commands.
 func CleanUpKillsPods(machine *unstructured.Unstructured) bool {
-	made, err := strconv.ParseBool(machine.GetAnnotations()[v1alpha1.CleansPodsAnnotation])
-	return err == nil && made
+	killsPods, err := strconv.ParseBool(machine.GetAnnotations()[v1alpha1.CleansPodsAnnotation])
+	return err == nil && killsPods
 }
 
 // JoinCheckOutdated reports whether spec.killIfCommands or spec.lendWhileLocked has changed since the
 // Machine was created, so that its host has an outdated check.
 func JoinCheckOutdated(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) bool {
-	made, known := machine.GetAnnotations()[v1alpha1.JoinCheckAnnotation]
-	return known && made != joinCheck(sm)
+	storedHash, known := machine.GetAnnotations()[v1alpha1.JoinCheckAnnotation]
+	return known && storedHash != joinCheck(sm)
 }
 
 func joinCheck(sm *v1alpha1.ScheduledMachine) string {
@@ -99,17 +99,17 @@ func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstr
 	if bootstrap.GroupVersionKind().Version == "v1beta1" {
 		before, after = "preStartCommands", "postStartCommands"
 	}
-	if users, ok := listOf(spec, "files"); ok {
-		spec["files"] = slices.Concat(users, files)
+	if userFiles, ok := listOf(spec, "files"); ok {
+		spec["files"] = slices.Concat(userFiles, files)
 	}
-	if users, ok := listOf(spec, before); ok {
+	if userCommands, ok := listOf(spec, before); ok {
 		if isDedicated(sm) {
-			users = append(users, hostscripts.AddressCommand)
+			userCommands = append(userCommands, hostscripts.AddressCommand)
 		}
-		spec[before] = slices.Concat([]any{hostscripts.JoinCommand}, users, []any{hostscripts.DownloadCommand})
+		spec[before] = slices.Concat([]any{hostscripts.JoinCommand}, userCommands, []any{hostscripts.DownloadCommand})
 	}
-	if users, ok := listOf(spec, after); ok {
-		spec[after] = slices.Concat(users, []any{hostscripts.StartedCommand})
+	if userCommands, ok := listOf(spec, after); ok {
+		spec[after] = slices.Concat(userCommands, []any{hostscripts.StartedCommand})
 	}
 }
 

@@ -19,9 +19,9 @@ const (
 	// recoveryTimeout is how long a machine gets to recover after the others have.
 	recoveryTimeout = 10 * time.Minute
 
-	// Limits of the time between two joins of a broken machine. lonelyBackoff is the maximum while no
-	// machine works, because then none can show that the cause is gone.
-	minBackoff, maxBackoff, lonelyBackoff = 15 * time.Minute, 24 * time.Hour, 90 * time.Minute
+	// Limits of the time between two joins of a broken machine. maxBackoffWhileAllDown applies while
+	// no machine works, because then none can show that the cause is gone.
+	minBackoff, maxBackoff, maxBackoffWhileAllDown = 15 * time.Minute, 24 * time.Hour, 90 * time.Minute
 )
 
 // Decide returns what happens to each machine of a cluster. Its work is linear in their number.
@@ -76,7 +76,7 @@ func (f *fleet) decideReplacement(m Machine) Decision {
 	switch {
 	case f.isBroken(m):
 		return f.replace(m, f.endOfBackoff(m.TriedAt, m.Attempts+1))
-	case f.installs(m):
+	case f.isInstalling(m):
 		return Decision{Cause: Installing}
 	}
 	return Decision{}
@@ -93,10 +93,10 @@ func (f *fleet) isBroken(m Machine) bool {
 	if m.State == NoAgent {
 		timeout = AgentTimeout
 	}
-	return f.reached(m.Since.Add(timeout)) && f.reached(m.NotBefore) && !f.installs(m)
+	return f.reached(m.Since.Add(timeout)) && f.reached(m.NotBefore) && !f.isInstalling(m)
 }
 
-func (f *fleet) installs(m Machine) bool {
+func (f *fleet) isInstalling(m Machine) bool {
 	return m.Installs && !f.reached(m.Since.Add(installTimeout))
 }
 
@@ -142,7 +142,7 @@ func (f *fleet) mayJoin(m Machine) bool {
 func (f *fleet) endOfBackoff(triedAt time.Time, attempts int32) time.Time {
 	limit := maxBackoff
 	if f.working == 0 {
-		limit = lonelyBackoff
+		limit = maxBackoffWhileAllDown
 	}
 	backoff := 5 * time.Minute << min(max(attempts, 0), 16)
 	return triedAt.Add(min(max(backoff, minBackoff), limit))

@@ -59,7 +59,7 @@ func (s *scope) confirm(kind, reason, message string) {
 	s.keep(kind)
 }
 
-// keep returns such a condition, which stays as it is.
+// keep exempts a condition from removal in this reconcile, and returns it.
 func (s *scope) keep(kind string) verdict {
 	s.confirmed = append(s.confirmed, kind)
 	return s.condition(kind)

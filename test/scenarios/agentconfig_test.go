@@ -14,7 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
-func (d desk) awaitAgentRemoved() {
+func (d hostFixture) awaitAgentRemoved() {
 	d.t.Helper()
 	d.await("ConfigMap, label and annotations of the agent are gone", func() bool {
 		n := d.Node()
@@ -23,7 +23,7 @@ func (d desk) awaitAgentRemoved() {
 }
 
 func TestAgentConfig_FollowsKillIfCommands(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add("").awaitCondition("AgentReady=False/Installing", "")
 		d.AwaitLent(time.Minute)
 		d.awaitCondition("AgentReady=True/Armed", "")
@@ -49,7 +49,7 @@ func TestAgentConfig_FollowsKillIfCommands(t *testing.T) {
 }
 
 func TestAgentConfig_RepairsDrift(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		namespace := &corev1.Namespace{}
 		state := func() []any {
 			d.w.Pass(10 * time.Second)
@@ -70,7 +70,7 @@ func TestAgentConfig_RepairsDrift(t *testing.T) {
 }
 
 func TestAgentConfig_RemovedIfMachineWasDeletedDuringOutage(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.other("ws-2").add(specDisabled) // keeps the cluster connected
 		foreign := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
 			Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName("ws-3"), Labels: map[string]string{reclaim.LabelProjectedBy: "other"},
@@ -87,7 +87,7 @@ func TestAgentConfig_RemovedIfMachineWasDeletedDuringOutage(t *testing.T) {
 }
 
 func TestAgentConfig_RefusedByAPolicyIsReportedAndKept(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		allow := d.answer("patch ConfigMap", policyDenies)
 		d.add("").awaitCondition("AgentReady=False/NotProjected", "admission policies")
 		allow()

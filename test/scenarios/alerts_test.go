@@ -53,7 +53,7 @@ func gaugeAlerts(t *testing.T) (rules []alertRule) {
 
 // monitor scrapes the metrics about one machine in virtual time, and evaluates the alerts.
 type monitor struct {
-	desk
+	hostFixture
 	rules    []alertRule
 	registry *prometheus.Registry
 	// pending has the time since which each series has been above zero.
@@ -61,8 +61,8 @@ type monitor struct {
 	firing  []string
 }
 
-func (d desk) monitor() *monitor {
-	m := &monitor{desk: d, rules: gaugeAlerts(d.t), registry: prometheus.NewRegistry()}
+func (d hostFixture) monitor() *monitor {
+	m := &monitor{hostFixture: d, rules: gaugeAlerts(d.t), registry: prometheus.NewRegistry()}
 	require.NoError(d.t, metrics.RegisterState(m.registry, metrics.Sources{
 		Machines: func() []metrics.Machine { return []metrics.Machine{metrics.MachineOf(&d.SM().Status)} },
 		Children: func() (int, int) { return connections(d.Host) },

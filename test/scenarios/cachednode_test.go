@@ -14,7 +14,7 @@ import (
 )
 
 func TestCachedNode_MachineReadyHasTheKubeletsMessage(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.Break(sim.NotReady)
 		d.awaitCondition("MachineReady=False/NodeNotReady", "")
 		node := d.Node().DeepCopy()
@@ -35,7 +35,7 @@ func TestCachedNode_HostWithManyTaintsRecoversAfterSleep(t *testing.T) {
 	for i := range 16 {
 		taints = append(taints, fmt.Sprintf(`{"key":"k%d","effect":"PreferNoSchedule"}`, i))
 	}
-	withLent(t, `"nodeTaints":[`+strings.Join(taints, ",")+`]`, func(t *testing.T, d desk) {
+	withLent(t, `"nodeTaints":[`+strings.Join(taints, ",")+`]`, func(t *testing.T, d hostFixture) {
 		d.w.Pass(time.Minute)
 		d.Sleep()
 		d.w.Pass(20 * time.Minute)

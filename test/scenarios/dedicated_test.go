@@ -12,7 +12,7 @@ import (
 const specDedicated = `"hostNetworking":"Dedicated"`
 
 func TestDedicatedIP_WithAPoolIsAnErrorUntilCorrected(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add(specDedicated+`,"infrastructureSpec":{"spec":{"pool":"desks"}}`).awaitCondition("TemplatesValid=False/InvalidSpec", "spec.hostNetworking")
 		d.w.Always("no Machine is created", 10*time.Minute, func() bool { return d.Joins() == 0 })
 		require.Equal(t, v1alpha1.PhaseError, d.SM().Status.Phase)
@@ -23,7 +23,7 @@ func TestDedicatedIP_WithAPoolIsAnErrorUntilCorrected(t *testing.T) {
 }
 
 func TestDedicatedIP_DoesNotReplaceALentMachine(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.add("").AwaitLent(time.Minute)
 		d.spec(specDedicated)
 		d.w.Always("the Machine stays", 30*time.Minute, func() bool { return d.Joins() == 1 && d.Node() != nil })

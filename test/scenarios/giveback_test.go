@@ -22,7 +22,7 @@ func namedAfterHost(sm *v1alpha1.ScheduledMachine) {
 }
 
 // copyProviderID registers two Nodes with the host's providerID. Cluster API then sets no nodeRef.
-func (d desk) copyProviderID() {
+func (d hostFixture) copyProviderID() {
 	for _, name := range []string{"twin-1", "twin-2"} {
 		d.other(name).register(&corev1.Node{Spec: corev1.NodeSpec{ProviderID: "remote-machine://ws-1:22"}})
 	}
@@ -30,7 +30,7 @@ func (d desk) copyProviderID() {
 
 func TestRequest_IsHeardWithoutNodeRef(t *testing.T) {
 	for _, edits := range [][]sim.Edit{nil, {namedAfterHost}} {
-		withDesk(t, func(t *testing.T, d desk) {
+		withDesk(t, func(t *testing.T, d hostFixture) {
 			if edits != nil {
 				d.w.Allow(sim.RuleRecord, sim.RuleOneEvent) // only a label links Node and Machine, so the Machine stays
 			}
@@ -46,7 +46,7 @@ func TestRequest_IsHeardWithoutNodeRef(t *testing.T) {
 }
 
 func TestRequest_WithForgedLabelRemovesOnlyItsNode(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.w.Lent(d.Name, namedAfterHost)
 		other := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "other", Labels: map[string]string{childcluster.MachineNameLabel: d.Name}}}
 		other.Annotations = map[string]string{reclaim.AnnotationRequested: "true"}
@@ -57,7 +57,7 @@ func TestRequest_WithForgedLabelRemovesOnlyItsNode(t *testing.T) {
 }
 
 func TestRequest_IsHeardAfterRestoreOfChild(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		restore := d.w.BackUpChild()
 		missing := d.w.Lent("ws-2")
 		restore()
@@ -69,7 +69,7 @@ func TestRequest_IsHeardAfterRestoreOfChild(t *testing.T) {
 }
 
 func TestRequest_ThatWaitsIsReported(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.w.Allow(sim.RuleNodeGone, sim.RuleOwnerFirst)
 		d.w.Lent(d.Name)
 		waiting := func() bool { return d.Condition(v1alpha1.ConditionReclaimWaiting).Status == metav1.ConditionTrue }
@@ -88,16 +88,16 @@ func TestRequest_ThatWaitsIsReported(t *testing.T) {
 
 func TestFailedCleanUp_KeepsReadyFalse(t *testing.T) {
 	for name, tt := range map[string]struct {
-		fail, repair func(desk)
+		fail, repair func(hostFixture)
 		reason       string
 	}{
-		"power cut":   {desk.PowerOff, desk.PowerOn, v1alpha1.ReasonHostSilent},
-		"new address": {func(d desk) { d.Move("new") }, func(d desk) { d.Edit(sim.Address("new")) }, v1alpha1.ReasonHostSilent},
-		"login fails": {func(d desk) { d.Break(sim.NoLogin) }, func(desk) {}, v1alpha1.ReasonKubeletRuns},
+		"power cut":   {hostFixture.PowerOff, hostFixture.PowerOn, v1alpha1.ReasonHostSilent},
+		"new address": {func(d hostFixture) { d.Move("new") }, func(d hostFixture) { d.Edit(sim.Address("new")) }, v1alpha1.ReasonHostSilent},
+		"login fails": {func(d hostFixture) { d.Break(sim.NoLogin) }, func(hostFixture) {}, v1alpha1.ReasonKubeletRuns},
 	} {
 		for _, guarded := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, guarded=%t", name, guarded), func(t *testing.T) {
-				withDesk(t, func(t *testing.T, d desk) {
+				withDesk(t, func(t *testing.T, d hostFixture) {
 					if !guarded {
 						d.Break(sim.NoGuard)
 					}
@@ -126,7 +126,7 @@ func TestFailedCleanUp_KeepsReadyFalse(t *testing.T) {
 }
 
 func TestCleanUp_IsNotDoubtedBecauseOfLaggingNode(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.w.Lag("Node", 30*time.Second)
 		d.Edit(onlyAtNoon)
 		d.w.Always("the host is not reported", 7*time.Minute, func() bool { return d.Condition(v1alpha1.ConditionHostNotClean).Status == "" })

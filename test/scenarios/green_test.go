@@ -42,7 +42,7 @@ func TestGreen_APIErrorThatPersistsIsReportedOnce(t *testing.T) {
 		"create RemoteMachine":   errors.New,
 		"create Machine":         func(text string) error { return apierrors.NewTooManyRequests(text, 1) },
 		"get Machine":            func(text string) error { return apierrors.NewServiceUnavailable(text) },
-	}, func(t *testing.T, d desk, request string, fail func(string) error) {
+	}, func(t *testing.T, d hostFixture, request string, fail func(string) error) {
 		d.add(specClosed).AwaitPhase(v1alpha1.PhaseInactive, time.Minute)
 		stop := failWith(d.w, request, 0, fail)
 		d.spec(specOpen)
@@ -72,7 +72,7 @@ func TestGreen_FleetIsNotRewrittenWhileAWebhookFails(t *testing.T) {
 	each(t, map[string]func(string) error{
 		v1alpha1.ReasonAPIError: webhookDown,
 		v1alpha1.ReasonRefused:  func(text string) error { return apierrors.NewForbidden(schema.GroupResource{}, "", errors.New(text)) },
-	}, func(t *testing.T, d desk, reason string, fail func(string) error) {
+	}, func(t *testing.T, d hostFixture, reason string, fail func(string) error) {
 		stop := failWith(d.w, "create RemoteMachine", 10*time.Second, fail)
 		hosts := make([]*sim.Host, 20)
 		for i := range hosts {
@@ -106,7 +106,7 @@ func TestGreen_ConflictsAndShortErrorsChangeNothing(t *testing.T) {
 	eachLent(t, "", map[string]fault{
 		"conflict":    {apierrors.NewConflict(schema.GroupResource{}, "ws-1", errors.New("modified")), 2 * time.Minute},
 		"short error": {webhookDown("etcdserver: leader changed"), 20 * time.Second},
-	}, func(t *testing.T, d desk, f fault) {
+	}, func(t *testing.T, d hostFixture, f fault) {
 		stop := d.answer("patch ScheduledMachine", sim.Answer{Refuse: f.err})
 		before := d.SM().Status
 		d.annotate(d.SM(), v1alpha1.HoldAnnotation, `"outdated"`)
@@ -120,7 +120,7 @@ func TestGreen_ConflictsAndShortErrorsChangeNothing(t *testing.T) {
 }
 
 func TestGreen_StatusThatCannotBeWrittenHasAnEventAndAnAlert(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		failWith(d.w, "patch ScheduledMachine/status", 0, webhookDown)
 		d.spec(`"priority":1`)
 		d.w.Pass(5 * time.Minute)
@@ -130,7 +130,7 @@ func TestGreen_StatusThatCannotBeWrittenHasAnEventAndAnAlert(t *testing.T) {
 }
 
 func TestGreen_ErrorOfTheChildClusterIsShownWithoutItsText(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.spec(specClosed)
 		d.await("the Node is cordoned", func() bool { return d.Node().Spec.Unschedulable })
 		d.answer("get Node", sim.Answer{Refuse: errors.New("dial tcp 10.0.0.1:22: connection refused")})
@@ -141,7 +141,7 @@ func TestGreen_ErrorOfTheChildClusterIsShownWithoutItsText(t *testing.T) {
 }
 
 func TestGreen_NodeThatTakesNoPodsIsNotReady(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		for _, kind := range []corev1.NodeConditionType{corev1.NodeDiskPressure, corev1.NodeMemoryPressure, corev1.NodePIDPressure, corev1.NodeNetworkUnavailable} {
 			d.SetPressure(kind, true)
 			d.awaitCondition("Ready=False/"+string(kind), "takes no new pods")
@@ -160,7 +160,7 @@ func TestGreen_NodeThatTakesNoPodsIsNotReady(t *testing.T) {
 }
 
 func TestGreen_NodeWithoutAnAgentIsNotReady(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.Break(sim.NoAgentImage)
 		d.add("").AwaitPhase(v1alpha1.PhaseActive, time.Minute)
 		d.w.Pass(2 * time.Minute)
@@ -189,7 +189,7 @@ func TestGreen_OrdinaryDaysRaiseNoAlert(t *testing.T) {
 }
 
 func TestGreen_DeletedMachineNoLongerCountsAsFailing(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		failWith(d.w, "patch ScheduledMachine", 0, webhookDown) // so it gets no finalizer
 		d.add("").w.Pass(2 * time.Minute)
 		require.Equal(t, 1.0, d.w.Metric(failing))

@@ -10,7 +10,7 @@ import (
 )
 
 func TestRestore_KeepsAHoldWhoseRemovalIsUnderWay(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.patch(d.w.Management, d.w.Cluster(), `{"spec":{"paused":true}}`)
 		d.w.Pass(time.Second)
 		d.request()

@@ -13,7 +13,7 @@ import (
 const specPreinstalled = `"bootstrapSpec":{"spec":{"preInstalledK0s":true}}`
 
 func TestFailedJoin_NamesItsCauseUntilItIsReplaced(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Break(sim.NoLogin)
 		d.add("").awaitCondition("Ready=False/WaitingForInfrastructure", "cannot log in")
 		message := d.SM().Status.Message
@@ -33,7 +33,7 @@ func TestCorrection_RetriesAMachineWithoutANodeAtOnce(t *testing.T) {
 		"the login fails": {sim.NoLogin, `"infrastructureSpec":{"spec":{"user":"admin"}}`},
 		"no Node follows": {sim.NoRegistration, specPreinstalled},
 		"another field":   {sim.NoLogin, `"memoryReserve":"1Gi"`},
-	}, func(t *testing.T, d desk, _ string, tt row) {
+	}, func(t *testing.T, d hostFixture, _ string, tt row) {
 		d.Break(tt.defect)
 		d.add("")
 		d.w.Pass(time.Minute)
@@ -49,23 +49,23 @@ func TestCorrection_RetriesAMachineWithoutANodeAtOnce(t *testing.T) {
 }
 
 func TestCorrection_KeepsOtherMachines(t *testing.T) {
-	each(t, map[string]func(desk){
-		"it is lent": func(d desk) { d.add("").AwaitLent(time.Minute) },
-		"its Node was deleted": func(d desk) {
+	each(t, map[string]func(hostFixture){
+		"it is lent": func(d hostFixture) { d.add("").AwaitLent(time.Minute) },
+		"its Node was deleted": func(d hostFixture) {
 			d.add("").AwaitLent(time.Minute)
 			require.NoError(d.t, d.w.Child.Delete(d.t.Context(), d.Node()))
 		},
-		"an earlier version created it": func(d desk) {
+		"an earlier version created it": func(d hostFixture) {
 			d.Break(sim.NoRegistration)
 			d.add("").w.Pass(time.Minute)
 			d.patch(d.w.Management, d.Machine(), `{"metadata":{"annotations":{"`+v1alpha1.JoinSpecAnnotation+`":null}}}`)
 		},
-		"its host is off": func(d desk) {
+		"its host is off": func(d hostFixture) {
 			d.Break(sim.NoRegistration)
 			d.add("").w.Pass(time.Minute)
 			d.PowerOff()
 		},
-	}, func(_ *testing.T, d desk, _ string, prepare func(desk)) {
+	}, func(_ *testing.T, d hostFixture, _ string, prepare func(hostFixture)) {
 		prepare(d)
 		d.w.Pass(time.Second)
 		d.spec(specPreinstalled)

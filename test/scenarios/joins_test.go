@@ -33,7 +33,7 @@ func TestAddress_HasOneMachineAtATime(t *testing.T) {
 }
 
 func TestAddress_StaysWithItsOwnerAfterAReclaim(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		twin := d.w.Add("twin", sim.Address("ws-1"))
 		d.Start(sim.Program)
 		d.w.Always("there is no second Machine", time.Hour, func() bool { return twin.Joins() == 0 })
@@ -68,7 +68,7 @@ func TestAddress_IsNotBlockedByATenantThatWasNeverOnTheHost(t *testing.T) {
 	each(t, map[string]string{
 		"a Job that does nothing": `{"address":"ws-1","provisionJob":{"sshCommand":"true"}}`,
 		"changed after the join":  `{"address":"own"}`,
-	}, func(t *testing.T, d desk, _ string, spec string) {
+	}, func(t *testing.T, d hostFixture, _ string, spec string) {
 		other := sim.NewScheduledMachine(d.other("own").Name)
 		other.Namespace, other.Spec.InfrastructureSpec.Spec.Raw = "team-b", []byte(spec)
 		addCluster(t, d.w, other.Namespace)
@@ -114,7 +114,7 @@ func TestRush_KeepsTheProviderBusy(t *testing.T) {
 
 // DHCP gives the address of a lent host to another one, and both specs are corrected.
 func TestAddress_ReusedByDHCPStrandsNoMachine(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.Move("new")
 		d.Edit(sim.Address("new"))
 		second := d.w.Host("ws-2")
@@ -128,7 +128,7 @@ func TestAddress_ReusedByDHCPStrandsNoMachine(t *testing.T) {
 
 // A released controller has created the second Machine although the first Node had its providerID.
 func TestAddress_MachineMappedToAnotherNodeIsReplacedWhenThatIsGone(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		second := d.other("ws-2").add("")
 		second.AwaitLent(2 * time.Minute)
 		second.setNodeRef(d.Name)

@@ -13,16 +13,16 @@ import (
 )
 
 // outage keeps the controller from acting on a request, and returns its repair.
-type outage func(desk) (repair func())
+type outage func(hostFixture) (repair func())
 
-func controllerDown(d desk) func() {
+func controllerDown(d hostFixture) func() {
 	d.w.StopController()
 	return func() { d.w.StartController(sim.Flags{}) }
 }
 
-func apiServerDown(d desk) func() { d.w.ChildDown(); return d.w.ChildUp }
+func apiServerDown(d hostFixture) func() { d.w.ChildDown(); return d.w.ChildUp }
 
-func linkDown(d desk) func() {
+func linkDown(d hostFixture) func() {
 	d.Break(sim.NoNetwork)
 	return func() { d.Repair(sim.NoNetwork) }
 }
@@ -31,11 +31,11 @@ func outages() map[string]outage {
 	return map[string]outage{
 		"no controller": controllerDown,
 		"no API server": apiServerDown,
-		"management cluster down": func(d desk) func() {
+		"management cluster down": func(d hostFixture) func() {
 			start, up := controllerDown(d), apiServerDown(d)
 			return func() { up(); start() }
 		},
-		"laptop at home": func(d desk) func() {
+		"laptop at home": func(d hostFixture) func() {
 			d.Sleep()
 			repair := linkDown(d)
 			d.w.Pass(time.Hour)
@@ -45,12 +45,12 @@ func outages() map[string]outage {
 	}
 }
 
-func (d desk) podsEnded() bool { return d.Containers() == 0 }
+func (d hostFixture) podsEnded() bool { return d.Containers() == 0 }
 
-func (d desk) podsRun() bool { return d.Containers() == d.Capacity }
+func (d hostFixture) podsRun() bool { return d.Containers() == d.Capacity }
 
 func TestOffice_OwnerIsProtectedDuringAnOutage(t *testing.T) {
-	eachLent(t, `"returnAfter":"30m"`, outages(), func(t *testing.T, d desk, begin outage) {
+	eachLent(t, `"returnAfter":"30m"`, outages(), func(t *testing.T, d hostFixture, begin outage) {
 		repair := begin(d)
 		d.Start(sim.Program)
 		d.await("the host is clean", d.Clean)
@@ -74,7 +74,7 @@ func TestReclaim_EndsPodsWithTheNode(t *testing.T) {
 		"an earlier guard":  {sim.EarlierGuard, time.Second},
 		"an earlier agent":  {sim.EarlierAgent, time.Second},
 	} {
-		withDesk(t, func(_ *testing.T, d desk) {
+		withDesk(t, func(_ *testing.T, d hostFixture) {
 			if tt.defect == sim.EarlierGuard {
 				d.Break(tt.defect) // the join installs the guard
 			}
@@ -90,7 +90,7 @@ func TestReclaim_EndsPodsWithTheNode(t *testing.T) {
 
 func TestOutage_WithoutAMatchEndsNoPod(t *testing.T) {
 	cases := map[string]outage{"no controller": controllerDown, "no API server": apiServerDown, "link down": linkDown}
-	eachLent(t, "", cases, func(t *testing.T, d desk, begin outage) {
+	eachLent(t, "", cases, func(t *testing.T, d hostFixture, begin outage) {
 		repair := begin(d)
 		d.Start("vim")
 		d.w.Always("the pods run", 10*time.Minute, d.podsRun)
@@ -103,7 +103,7 @@ func TestOutage_WithoutAMatchEndsNoPod(t *testing.T) {
 
 func TestOutage_RecordAndHoldFollowAStoredRequest(t *testing.T) {
 	for length, begin := range map[time.Duration]outage{time.Hour: controllerDown, 20 * time.Second: apiServerDown, 15 * time.Second: linkDown} {
-		withLent(t, "", func(t *testing.T, d desk) {
+		withLent(t, "", func(t *testing.T, d hostFixture) {
 			repair := begin(d)
 			d.Start(sim.Program)
 			d.w.Pass(length)
@@ -119,7 +119,7 @@ func TestOutage_RecordAndHoldFollowAStoredRequest(t *testing.T) {
 }
 
 func TestOutage_MachineReturnsIfTheRequestWasNeverStored(t *testing.T) {
-	eachLent(t, "", map[string]outage{"no API server": apiServerDown, "link down": linkDown}, func(t *testing.T, d desk, begin outage) {
+	eachLent(t, "", map[string]outage{"no API server": apiServerDown, "link down": linkDown}, func(t *testing.T, d hostFixture, begin outage) {
 		repair := begin(d)
 		d.Start(sim.Program)
 		d.await("the host is clean", d.Clean)
@@ -131,7 +131,7 @@ func TestOutage_MachineReturnsIfTheRequestWasNeverStored(t *testing.T) {
 }
 
 func TestOutage_KeepsASuspension(t *testing.T) {
-	eachLent(t, "", outages(), func(_ *testing.T, d desk, begin outage) {
+	eachLent(t, "", outages(), func(_ *testing.T, d hostFixture, begin outage) {
 		d.w.StartController(sim.Flags{SuspendEject: true})
 		d.w.Pass(3 * time.Second)
 		begin(d)
@@ -141,7 +141,7 @@ func TestOutage_KeepsASuspension(t *testing.T) {
 }
 
 func TestOutage_AfterASuspensionHasEnded(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		for _, suspended := range []bool{true, false} {
 			d.w.StartController(sim.Flags{SuspendEject: suspended})
 			d.w.Pass(3 * time.Second)
@@ -153,7 +153,7 @@ func TestOutage_AfterASuspensionHasEnded(t *testing.T) {
 }
 
 func TestOutage_SparesAProgramThatAlreadyRan(t *testing.T) {
-	eachLent(t, "", outages(), func(_ *testing.T, d desk, begin outage) {
+	eachLent(t, "", outages(), func(_ *testing.T, d hostFixture, begin outage) {
 		d.Start("blender")
 		d.spec(`"killIfCommands":["idea","blender"]`)
 		d.awaitCondition("AgentReady=True/"+v1alpha1.ReasonAlreadyRunning, "blender")
@@ -167,7 +167,7 @@ func TestOutage_SparesAProgramThatAlreadyRan(t *testing.T) {
 
 func TestOutage_WaitsForVolumesOnlyIfTheControllerHasActed(t *testing.T) {
 	for _, acts := range []time.Duration{0, time.Second} {
-		withLent(t, "", func(t *testing.T, d desk) {
+		withLent(t, "", func(t *testing.T, d hostFixture) {
 			d.runJobPod("writer", claimedDisk)
 			d.w.Pass(time.Until(time.Now().Truncate(10 * time.Second).Add(18 * time.Second))) // the kubelet reports in 2 and 12 s
 			d.Start(sim.Program)
@@ -180,8 +180,8 @@ func TestOutage_WaitsForVolumesOnlyIfTheControllerHasActed(t *testing.T) {
 }
 
 func TestCredential_ThatStaysRejectedEndsTheLoan(t *testing.T) {
-	for limit, lose := range map[time.Duration]func(desk){5 * time.Minute: desk.ExpireCredential, time.Hour: desk.RevokeCredential} {
-		withLent(t, "", func(_ *testing.T, d desk) {
+	for limit, lose := range map[time.Duration]func(hostFixture){5 * time.Minute: hostFixture.ExpireCredential, time.Hour: hostFixture.RevokeCredential} {
+		withLent(t, "", func(_ *testing.T, d hostFixture) {
 			repair := controllerDown(d)
 			lose(d)
 			d.w.Always("the pods run", limit, d.podsRun)

@@ -12,7 +12,7 @@ import (
 )
 
 // getsNoPods waits for the machine's next Node, which has to stay empty.
-func (d desk) getsNoPods() {
+func (d hostFixture) getsNoPods() {
 	d.t.Helper()
 	d.w.Await(d.Name+" has no Node", time.Hour, d.nodeGone)
 	d.w.Await(d.Name+" has a Node", time.Hour, func() bool { return !d.nodeGone() })
@@ -21,18 +21,18 @@ func (d desk) getsNoPods() {
 }
 
 func TestLostAgent_NextNodeIsNotExempt(t *testing.T) {
-	eachLent(t, "", map[string]func(desk){
-		"after a replacement": func(desk) {},
-		"after a restart of the controller": func(d desk) {
+	eachLent(t, "", map[string]func(hostFixture){
+		"after a replacement": func(hostFixture) {},
+		"after a restart of the controller": func(d hostFixture) {
 			d.w.Await("the host is clean", 12*time.Minute, d.Clean)
 			d.w.KillLeader()
 		},
-		"in the next night": func(d desk) {
+		"in the next night": func(d hostFixture) {
 			d.spec(specClosed + "," + specNoGrace)
 			d.awaitOut(v1alpha1.PhaseInactive)
 			d.spec(specOpen)
 		},
-		"after a restore without status": func(d desk) {
+		"after a restore without status": func(d hostFixture) {
 			d.spec(specClosed + "," + specNoGrace)
 			d.awaitOut(v1alpha1.PhaseInactive)
 			d.w.StopController()
@@ -40,7 +40,7 @@ func TestLostAgent_NextNodeIsNotExempt(t *testing.T) {
 			d.spec(specOpen)
 			d.w.StartController(sim.Flags{})
 		},
-	}, func(_ *testing.T, d desk, meanwhile func(desk)) {
+	}, func(_ *testing.T, d hostFixture, meanwhile func(hostFixture)) {
 		d.w.DeleteInstaller(d.Host)
 		meanwhile(d)
 		d.getsNoPods()
@@ -50,7 +50,7 @@ func TestLostAgent_NextNodeIsNotExempt(t *testing.T) {
 }
 
 func TestLostAgent_NewMachineOfTheClusterIsNotExempt(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		added := d.other("ws-2")
 		d.w.DeleteInstaller(d.Host, added.Host)
 		added.add("").getsNoPods()
@@ -59,7 +59,7 @@ func TestLostAgent_NewMachineOfTheClusterIsNotExempt(t *testing.T) {
 
 // The other hosts may have the shell tool of 1.1.0, which reports no state.
 func TestLostAgent_InstalledByHandConcernsOnlyItsMachine(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		other := d.other("ws-2")
 		d.w.DeleteInstaller(d.Host, other.Host)
 		d.w.Lent(d.Name)

@@ -12,7 +12,7 @@ import (
 
 // k0smotron does not report a RemoteMachine with a providerID as provisioned again.
 func TestRestore_LentMachineIsReadyAgain(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.w.StopController()
 		d.recreate(d.SM(), d.WorkerConfig(), d.RemoteMachine(), d.Machine())
 		d.w.StartController(sim.Flags{})

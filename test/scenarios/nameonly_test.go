@@ -11,7 +11,7 @@ import (
 )
 
 func TestCommEntry_ReachesTheAgentAsANameOnly(t *testing.T) {
-	withLent(t, `"killIfCommands":["comm:code","idea"]`, func(t *testing.T, d desk) {
+	withLent(t, `"killIfCommands":["comm:code","idea"]`, func(t *testing.T, d hostFixture) {
 		config, err := reclaim.Parse(reclaim.ConfigKey, []byte(d.AgentConfig().Data[reclaim.ConfigKey]))
 		require.NoError(t, err)
 		require.Equal(t, []string{"code", "idea"}, config.MatchCommands)
@@ -23,7 +23,7 @@ func TestCommEntry_ReachesTheAgentAsANameOnly(t *testing.T) {
 }
 
 func TestCommEntry_IsToleratedWhileTheScreenIsLocked(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Start("code")
 		d.add(`"killIfCommands":["comm:code"],"lendWhileLocked":true`)
 		d.w.Pass(5 * time.Minute)

@@ -25,7 +25,7 @@ func TestNoAgent_NoPodsUntilTheImageCanBePulled(t *testing.T) {
 	each(t, map[string]string{
 		"the Node registers with the taint": `{"useSystemHostname":true}`,
 		"the controller adds the taint":     `{"args":["--profile=gpu"]}`,
-	}, func(t *testing.T, d desk, _ string, bootstrap string) {
+	}, func(t *testing.T, d hostFixture, _ string, bootstrap string) {
 		d.w.Add(d.Name, withAgentCheck("of"), func(sm *v1alpha1.ScheduledMachine) { sm.Spec.BootstrapSpec.Spec.Raw = []byte(bootstrap) })
 		d.Break(sim.NoAgentImage)
 		d.w.Pass(5 * time.Second)
@@ -49,7 +49,7 @@ func TestNoAgent_NoPodsUntilTheImageCanBePulled(t *testing.T) {
 }
 
 func TestNoAgent_NoPodsWhileTheControllerIsDown(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.w.Add(d.Name)
 		d.await("the Machine exists", func() bool { return d.Machine() != nil })
 		d.w.StopController()
@@ -60,13 +60,13 @@ func TestNoAgent_NoPodsWhileTheControllerIsDown(t *testing.T) {
 }
 
 func TestNoAgent_OptOutsKeepTheMachine(t *testing.T) {
-	each(t, map[string]func(desk){
-		"shell tool":    func(d desk) { d.Edit(withAgentCheck(` "Off" `)) },
-		"empty list":    func(d desk) { d.spec(specNoAgent) },
-		"label":         func(d desk) { d.EditNode(func(n *corev1.Node) { n.Labels[reclaim.LabelAgent] = "never" }) },
-		"own list":      func(d desk) { d.Edit(withAgentCheck("own-list")) },
-		"no annotation": func(d desk) { d.Edit(withAgentCheck("")) },
-	}, func(t *testing.T, d desk, _ string, optOut func(desk)) {
+	each(t, map[string]func(hostFixture){
+		"shell tool":    func(d hostFixture) { d.Edit(withAgentCheck(` "Off" `)) },
+		"empty list":    func(d hostFixture) { d.spec(specNoAgent) },
+		"label":         func(d hostFixture) { d.EditNode(func(n *corev1.Node) { n.Labels[reclaim.LabelAgent] = "never" }) },
+		"own list":      func(d hostFixture) { d.Edit(withAgentCheck("own-list")) },
+		"no annotation": func(d hostFixture) { d.Edit(withAgentCheck("")) },
+	}, func(t *testing.T, d hostFixture, _ string, optOut func(hostFixture)) {
 		d.w.Add(d.Name, withAgentCheck("current-list"))
 		d.Break(sim.NoAgentImage)
 		d.w.Pass(time.Minute)
@@ -80,7 +80,7 @@ func TestNoAgent_OptOutsKeepTheMachine(t *testing.T) {
 }
 
 func TestNoAgent_OwnListCountsUnlikeAnOutdatedOne(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.Break(sim.AgentDead)
 		d.annotateNode(reclaim.AnnotationAgentState, `{"state":"armed","configHash":"another","renewedAt":"1"}`)
 		d.await("the Node is tainted", func() bool { return !d.Schedulable() })
@@ -91,7 +91,7 @@ func TestNoAgent_OwnListCountsUnlikeAnOutdatedOne(t *testing.T) {
 }
 
 func TestNoAgent_UpgradeKeepsTheMachineOfTheShellTool(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Break(sim.NoAgentImage)
 		d.w.Lent(d.Name, withAgentCheck("off"))
 		d.annotate(d.Machine(), v1alpha1.AddressAnnotation, "null") // as a released controller has left them
@@ -106,7 +106,7 @@ func TestNoAgent_UpgradeKeepsTheMachineOfTheShellTool(t *testing.T) {
 
 // The shell tool of 1.1.0 reports no state, and its users have neither the DaemonSet nor the annotation.
 func TestNoAgent_ClusterWithoutInstallerRequiresNone(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		require.NoError(t, d.w.Child.Delete(t.Context(), sim.Installer()))
 		d.Break(sim.NoAgentImage)
 		d.w.Lent(d.Name)
@@ -122,12 +122,12 @@ func TestNoAgent_ClusterWithoutInstallerRequiresNone(t *testing.T) {
 }
 
 func TestNoAgent_ClusterWithoutInstallerStillRequiresOne(t *testing.T) {
-	each(t, map[string]func(desk){
-		"with the strict check":          func(d desk) { d.Edit(withAgentCheck("strict")) },
-		"with lendWhileLocked":           func(d desk) { d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.LendWhileLocked = true }) },
-		"if DaemonSets cannot be listed": func(d desk) { d.forbid("list DaemonSet") },
-		"after an agent has reported":    func(d desk) { d.annotateNode(reclaim.AnnotationAgentState, `{"state":"standby"}`) },
-	}, func(t *testing.T, d desk, _ string, change func(desk)) {
+	each(t, map[string]func(hostFixture){
+		"with the strict check":          func(d hostFixture) { d.Edit(withAgentCheck("strict")) },
+		"with lendWhileLocked":           func(d hostFixture) { d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.LendWhileLocked = true }) },
+		"if DaemonSets cannot be listed": func(d hostFixture) { d.forbid("list DaemonSet") },
+		"after an agent has reported":    func(d hostFixture) { d.annotateNode(reclaim.AnnotationAgentState, `{"state":"standby"}`) },
+	}, func(t *testing.T, d hostFixture, _ string, change func(hostFixture)) {
 		require.NoError(t, d.w.Child.Delete(t.Context(), sim.Installer()))
 		d.Break(sim.NoAgentImage)
 		d.w.Lent(d.Name)
@@ -137,7 +137,7 @@ func TestNoAgent_ClusterWithoutInstallerStillRequiresOne(t *testing.T) {
 }
 
 func TestNoAgent_OptOutEndsTheBackoff(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.Break(sim.NoAgentImage)
 		d.add("").w.Pass(11 * time.Minute)
 		d.awaitCondition("Replacement=True/BackingOff", "agent-check")
@@ -147,7 +147,7 @@ func TestNoAgent_OptOutEndsTheBackoff(t *testing.T) {
 }
 
 func TestNoAgent_DeadAgentLosesItsMachine(t *testing.T) {
-	withLent(t, `"gracefulShutdownTimeout":"1h","nodeDrainTimeout":"0s"`, func(t *testing.T, d desk) {
+	withLent(t, `"gracefulShutdownTimeout":"1h","nodeDrainTimeout":"0s"`, func(t *testing.T, d hostFixture) {
 		version := d.SM().ResourceVersion
 		d.w.Always("renewals change nothing", 10*time.Minute, func() bool { return d.Schedulable() && d.SM().ResourceVersion == version })
 		own := corev1.Taint{Key: "team", Effect: corev1.TaintEffectPreferNoSchedule}
@@ -169,7 +169,7 @@ func TestNoAgent_DeadAgentLosesItsMachine(t *testing.T) {
 }
 
 func TestNoAgent_EndsALongGracePeriod(t *testing.T) {
-	withLent(t, `"gracefulShutdownTimeout":"24h"`, func(_ *testing.T, d desk) {
+	withLent(t, `"gracefulShutdownTimeout":"24h"`, func(_ *testing.T, d hostFixture) {
 		d.spec(specDisabled)
 		d.Break(sim.AgentDead)
 		d.w.Await("the host is clean", 17*time.Minute, d.Clean)
@@ -177,7 +177,7 @@ func TestNoAgent_EndsALongGracePeriod(t *testing.T) {
 }
 
 func TestNoAgent_RejectedTaintRemovesTheMachine(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.forbid("patch Node")
 		d.Break(sim.AgentDead)
 		d.w.Await("the host is clean", 18*time.Minute, d.Clean)
@@ -186,7 +186,7 @@ func TestNoAgent_RejectedTaintRemovesTheMachine(t *testing.T) {
 }
 
 func TestAgent_TakesOverFromALostManagementCluster(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		require.NoError(t, d.w.Child.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
 			Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName("ws-1"), Labels: map[string]string{reclaim.LabelProjectedBy: "lost"},
 		}}))

@@ -167,7 +167,7 @@ func TestOutage_IsNotOneBrokenHostNorHostsThatSleepOneByOne(t *testing.T) {
 }
 
 func TestBackoff_EndsWhenAnotherMachineWorks(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.add("").Break(sim.NoAgentImage)
 		d.w.Pass(24 * time.Hour)
 		joins := d.Joins()
@@ -180,7 +180,7 @@ func TestBackoff_EndsWhenAnotherMachineWorks(t *testing.T) {
 }
 
 func TestBackoff_EndsAfterARegistryOutage(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.add("").Break(sim.NoAgentImage)
 		d.w.Pass(24 * time.Hour)
 		d.Repair(sim.NoAgentImage)
@@ -190,7 +190,7 @@ func TestBackoff_EndsAfterARegistryOutage(t *testing.T) {
 }
 
 func TestBackoff_CountsAttemptsNotCalendarTime(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		fails := func(times int) {
 			d.Break(sim.NoAgentImage)
 			d.w.Await("it is replaced", time.Hour, func() bool { return len(d.Events()[v1alpha1.ReasonMachineReplaced]) == times && d.Machine() == nil })
@@ -207,7 +207,7 @@ func TestBackoff_CountsAttemptsNotCalendarTime(t *testing.T) {
 }
 
 func TestSlowPull_IsAwaitedForAnHour(t *testing.T) {
-	each(t, map[time.Duration]bool{11 * time.Minute: false, 55 * time.Minute: false, 2 * time.Hour: true}, func(t *testing.T, d desk, pull time.Duration, replaced bool) {
+	each(t, map[time.Duration]bool{11 * time.Minute: false, 55 * time.Minute: false, 2 * time.Hour: true}, func(t *testing.T, d hostFixture, pull time.Duration, replaced bool) {
 		d.add("").PullTime = pull
 		d.w.Pass(65 * time.Minute)
 		require.Equal(t, replaced, wasReplaced(d.Host))

@@ -32,7 +32,7 @@ func TestOwnership_ForgedObjectDoesNotAffectOtherMachine(t *testing.T) {
 		"reclaim":          func(sm, _ object, r *v1alpha1.ReclaimStatus) { sm.Status.Reclaim = r },
 		"complete reclaim": func(sm, _ object, r *v1alpha1.ReclaimStatus) { sm.Status.Reclaim, r.MachineGoneAt = r, &r.ObservedAt },
 		"termination":      func(sm, _ object, r *v1alpha1.ReclaimStatus) { sm.Status.Termination = &r.Removal },
-	}, func(t *testing.T, victim desk, forge forgery) {
+	}, func(t *testing.T, victim hostFixture, forge forgery) {
 		victim.w.Allow(sim.RuleOneEvent) // a forged record has no request
 		victim.taintNode("lent=1", "quarantine")
 		thief := victim.other("thief").add("")
@@ -48,7 +48,7 @@ func TestOwnership_ForgedObjectDoesNotAffectOtherMachine(t *testing.T) {
 	})
 }
 
-func (d desk) forgedRecord() *v1alpha1.ReclaimStatus {
+func (d hostFixture) forgedRecord() *v1alpha1.ReclaimStatus {
 	return &v1alpha1.ReclaimStatus{ID: "forged", RequestedAt: metav1.NowMicro(), Removal: v1alpha1.Removal{
 		NodeName: d.Name, NodeUID: d.Node().UID, MachineUID: d.Machine().GetUID(), ObservedAt: metav1.NowMicro(),
 	}}
@@ -56,7 +56,7 @@ func (d desk) forgedRecord() *v1alpha1.ReclaimStatus {
 
 // A Machine without the annotation belongs to another client, and so do its objects and its Node.
 func TestOwnership_MachineOfOtherOwnerIsKept(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.w.Allow(sim.RuleOneEvent) // a forged record has no request
 		d.annotate(d.Machine(), v1alpha1.OwnerUIDAnnotation, "null")
 		d.AwaitPhase(v1alpha1.PhaseError, time.Minute)
@@ -72,14 +72,14 @@ func TestOwnership_MachineOfOtherOwnerIsKept(t *testing.T) {
 	})
 }
 
-func (d desk) setNodeRef(name string) {
+func (d hostFixture) setNodeRef(name string) {
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"status":{"nodeRef":{"name":%q}}}`, name))
 	require.NoError(d.t, d.w.Management.Status().Patch(d.t.Context(), d.Machine().DeepCopy(), patch))
 }
 
 // When a node registers, it chooses its labels, addresses and providerID, but not its name.
 func TestNodeIdentity_ForgedNodeDoesNotAffectMachine(t *testing.T) {
-	withLent(t, specTainted, func(t *testing.T, d desk) {
+	withLent(t, specTainted, func(t *testing.T, d hostFixture) {
 		forged := d.other("forged")
 		forged.register(&corev1.Node{
 			ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{childcluster.MachineNameLabel: d.Name}},
@@ -103,11 +103,11 @@ func TestNodeIdentity_ForgedNodeDoesNotAffectMachine(t *testing.T) {
 
 // If hosts keep their host names, two Machines can refer to one Node.
 func TestNodeIdentity_NodeClaimedTwiceIsKept(t *testing.T) {
-	withLent(t, specHostname+","+specNoAgent, func(_ *testing.T, d desk) {
+	withLent(t, specHostname+","+specNoAgent, func(_ *testing.T, d hostFixture) {
 		second := d.other("ws-2").add(specHostname + "," + specNoAgent)
 		second.AwaitLent(2 * time.Minute)
 		second.setNodeRef(d.Hostname)
-		for _, claimant := range []desk{d, second} {
+		for _, claimant := range []hostFixture{d, second} {
 			claimant.awaitCondition("NodeIdentityMismatch=True/"+v1alpha1.ReasonNodeNotOurs, "")
 			claimant.spec(specTainted)
 		}

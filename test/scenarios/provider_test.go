@@ -26,7 +26,7 @@ func followsProvider(kind string) sim.Edit {
 }
 
 // setProvider replaces the provider "fleet". Without content it deletes it.
-func (d desk) setProvider(kind, content string) {
+func (d hostFixture) setProvider(kind, content string) {
 	d.t.Helper()
 	provider := &unstructured.Unstructured{}
 	require.NoError(d.t, yaml.Unmarshal([]byte("{apiVersion: "+spotschedule.Group+"/v1alpha1, kind: "+kind+
@@ -51,7 +51,7 @@ func TestProvider_LastAnswerCounts(t *testing.T) {
 		v1alpha1.ReasonProviderCRDNotInstalled: {refusal: &meta.NoKindMatchError{}},
 		v1alpha1.ReasonProviderForbidden:       {refusal: apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("an earlier role"))},
 		v1alpha1.ReasonResolved:                {refusal: apierrors.NewServiceUnavailable("an error of the API server is no answer")},
-	}, func(t *testing.T, d desk, reason string, tt row) {
+	}, func(t *testing.T, d hostFixture, reason string, tt row) {
 		d.setProvider("Price", "status: {active: true}")
 		d.w.Lent(d.Name, followsProvider("Price"))
 
@@ -84,7 +84,7 @@ func TestProvider_WithoutAnswerClosesWhenItWouldHave(t *testing.T) {
 		v1alpha1.ReasonProviderInvalid:     {kind: timeBased, good: nights, bad: "spec: {timezone: Zurich}"},
 		v1alpha1.ReasonProviderUnreadable:  {kind: timeBased, good: nights, bad: nights, refusal: apierrors.NewServiceUnavailable("down")},
 		v1alpha1.ReasonStatusActiveMissing: {kind: "Price", good: "status: {active: true, nextTransitionTime: '2026-04-21T07:00:00Z'}", bad: "status: {}"},
-	}, func(t *testing.T, d desk, reason string, tt row) {
+	}, func(t *testing.T, d hostFixture, reason string, tt row) {
 		d.setProvider(tt.kind, tt.good)
 		d.w.Lent(d.Name, followsProvider(tt.kind))
 		d.w.StopController()
@@ -109,7 +109,7 @@ func TestProvider_WithoutAnswerClosesWhenItWouldHave(t *testing.T) {
 }
 
 func TestOffice_DeletedProviderDoesNotLendForever(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.setProvider("TimeBasedSpotSchedule", "spec: {daysOfWeek: [mon-sun], hoursOfDay: ['19-6'], timezone: UTC}")
 		d.w.Lent(d.Name, followsProvider("TimeBasedSpotSchedule"))
 		d.setProvider("TimeBasedSpotSchedule", "")
@@ -119,7 +119,7 @@ func TestOffice_DeletedProviderDoesNotLendForever(t *testing.T) {
 }
 
 func TestProvider_CalendarNeedsNoController(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		const kind = "CapitalMarketsSchedule"
 		d.setProvider(kind, `status: {active: false}, spec: {timezone: America/New_York, holidays: ["2026-04-21"],
 			sessions: [{daysOfWeek: [mon-fri], hoursOfDay: [9-17]}], earlyCloses: [{date: "2026-04-20", closeHour: 15}]}`)
@@ -140,7 +140,7 @@ func TestProvider_CalendarNeedsNoController(t *testing.T) {
 }
 
 func TestProvider_OverdueChangeIsReported(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.setProvider("Price", "status: {active: true, nextTransitionTime: '2026-04-20T19:10:00Z'}")
 		d.w.Lent(d.Name, followsProvider("Price"))
 		d.w.Always("status.active decides", 20*time.Minute, d.Schedulable)
@@ -164,7 +164,7 @@ func TestRelease_EnablesWhatTheControllerDisabled(t *testing.T) {
 		"Return, as the first release left it": {inline, func(sm *v1alpha1.ScheduledMachine) {
 			sm.Annotations, sm.Spec.AfterReclaim, sm.Spec.ReturnAfter = nil, v1alpha1.Return, "5m"
 		}, "spec.schedule.enabled"},
-	}, func(t *testing.T, d desk, _ string, tt row) {
+	}, func(t *testing.T, d hostFixture, _ string, tt row) {
 		d.setProvider("Price", "status: {active: true}")
 		d.w.Lent(d.Name, tt.form, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.DisableSchedule })
 		d.Start(sim.Program)

@@ -17,7 +17,7 @@ import (
 )
 
 func TestReclaim_RecordsItsSteps(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.blockEvictions()
 		d.patch(d.w.Management, d.Machine(), `{"metadata":{"labels":{"`+v1alpha1.ScheduledMachineLabel+`":null}}}`) // it is found by its name
 		started := time.Now()
@@ -41,7 +41,7 @@ func TestReclaim_RecordsItsSteps(t *testing.T) {
 
 // Without the record, an interrupted removal could not be continued.
 func TestReclaim_WaitsUntilRecordIsStored(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		allow := d.forbid("patch ScheduledMachine/status")
 		d.request()
 		d.w.Always("Node and Machine stay without a record", 20*time.Second, func() bool { return !d.nodeGone() && !d.machineDeleted() })
@@ -55,7 +55,7 @@ func TestReclaim_WaitsUntilRecordIsStored(t *testing.T) {
 // The pods of a Job exist until the Job controller has counted them. But their containers must have
 // ended before the user's clean-up commands stop the kubelet.
 func TestReclaim_WaitsForContainersOfPodsWithFinalizers(t *testing.T) {
-	withLent(t, `"infrastructureSpec":{"spec":{"customCleanUpCommands":["k0s reset"]}}`, func(t *testing.T, d desk) {
+	withLent(t, `"infrastructureSpec":{"spec":{"customCleanUpCommands":["k0s reset"]}}`, func(t *testing.T, d hostFixture) {
 		for _, pod := range d.Pods() {
 			d.patch(d.w.Child, pod, `{"metadata":{"finalizers":["batch.kubernetes.io/job-tracking"]}}`)
 		}
@@ -67,7 +67,7 @@ func TestReclaim_WaitsForContainersOfPodsWithFinalizers(t *testing.T) {
 }
 
 func TestReclaim_NotDelayedByOtherMachines(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.w.Intercept(func(r sim.Request) (a sim.Answer) {
 			if strings.HasPrefix(r.Key.Name, "slow") {
 				a.Delay = 10 * time.Second
@@ -84,7 +84,7 @@ func TestReclaim_NotDelayedByOtherMachines(t *testing.T) {
 }
 
 func TestReclaim_RequiresOptInBeforeRequest(t *testing.T) {
-	withLent(t, specNoAgent, func(_ *testing.T, d desk) {
+	withLent(t, specNoAgent, func(_ *testing.T, d hostFixture) {
 		d.request()
 		d.awaitCondition("Reclaimed=False/ReclaimIgnored", "")
 		d.staysIn()
@@ -99,7 +99,7 @@ func TestReclaim_RequiresOptInBeforeRequest(t *testing.T) {
 }
 
 func TestReclaim_SuspendedRequestIsHandledLater(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.w.StartController(sim.Flags{SuspendEject: true})
 		d.request()
 		d.awaitCondition("Reclaimed=False/ReclaimSuspended", "")
@@ -111,7 +111,7 @@ func TestReclaim_SuspendedRequestIsHandledLater(t *testing.T) {
 }
 
 func TestReclaim_AfterUseSystemHostnameWasRemoved(t *testing.T) {
-	withLent(t, specHostname, func(t *testing.T, d desk) {
+	withLent(t, specHostname, func(t *testing.T, d hostFixture) {
 		d.spec(`"bootstrapSpec":{"spec":{"useSystemHostname":null}}`)
 		d.staysIn()
 		require.Equal(t, d.Hostname, d.reclaim().NodeName)
@@ -119,7 +119,7 @@ func TestReclaim_AfterUseSystemHostnameWasRemoved(t *testing.T) {
 }
 
 func TestHold_EndsOnlyWithItsRelease(t *testing.T) {
-	withLent(t, `"afterReclaim":"Hold"`, func(t *testing.T, d desk) {
+	withLent(t, `"afterReclaim":"Hold"`, func(t *testing.T, d hostFixture) {
 		d.request()
 		for priority := range 100 { // a GitOps controller and a user in turn
 			d.spec(fmt.Sprintf(`"priority":%d,%s`, priority, specOpen))
@@ -145,7 +145,7 @@ func TestHold_EndsOnlyWithItsRelease(t *testing.T) {
 }
 
 func TestHold_DisabledScheduleReturnsWhenEnabled(t *testing.T) {
-	withLent(t, `"afterReclaim":"DisableSchedule"`, func(t *testing.T, d desk) {
+	withLent(t, `"afterReclaim":"DisableSchedule"`, func(t *testing.T, d hostFixture) {
 		allow := d.forbid("patch ScheduledMachine")
 		d.request()
 		d.awaitOut(v1alpha1.PhaseError)
@@ -165,7 +165,7 @@ func TestHold_DisabledScheduleReturnsWhenEnabled(t *testing.T) {
 
 // When the Machine is gone, the informer cache still has a ScheduledMachine without a record.
 func TestHold_DespiteStaleCache(t *testing.T) {
-	eachLent(t, "", map[string]bool{"of the same replica": false, "of a former leader": true}, func(_ *testing.T, d desk, frozen bool) {
+	eachLent(t, "", map[string]bool{"of the same replica": false, "of a former leader": true}, func(_ *testing.T, d hostFixture, frozen bool) {
 		d.w.Lag("ScheduledMachine", 25*time.Second)
 		if frozen {
 			d.w.FreezeLeader(15 * time.Second)
@@ -178,7 +178,7 @@ func TestHold_DespiteStaleCache(t *testing.T) {
 }
 
 func TestKillSwitch_RemovesMachineUntilFalse(t *testing.T) {
-	withLent(t, specNoAgent, func(t *testing.T, d desk) {
+	withLent(t, specNoAgent, func(t *testing.T, d hostFixture) {
 		first := d.Machine().GetUID()
 		d.blockEvictions()
 		d.spec(specKill)
@@ -197,7 +197,7 @@ func TestKillSwitch_RemovesMachineUntilFalse(t *testing.T) {
 }
 
 func TestKillSwitch_DeletesMachineWhileChildIsUnreachable(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.w.ChildDown()
 		d.awaitCondition("ChildClusterReachable=False/NotConnected", "")
 		d.spec(specKill)

@@ -33,7 +33,7 @@ func TestRemoval_ReportsRequestsThatKeepFailing(t *testing.T) {
 		"Event":         {"create Event", webhookFails, "failed calling webhook"},
 		"Node":          {"delete Node", policyDenies, "rejected the request: Unprocessable Entity"},
 		"Pod":           {"list Pod", policyDenies, "rejected the request: Unprocessable Entity"},
-	}, func(t *testing.T, d desk, f fault) {
+	}, func(t *testing.T, d hostFixture, f fault) {
 		d.w.Allow(sim.RuleOneEvent, sim.RuleNodeGone)
 		d.patch(d.w.Management, d.w.Cluster(), `{"spec":{"paused":true}}`) // keeps the removal under way
 		repair := d.answer(f.request, f.answer)
@@ -54,7 +54,7 @@ func TestRemoval_ReportsRequestsThatKeepFailing(t *testing.T) {
 }
 
 func TestRemoval_CopiesTheHoldAfterAnOutage(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.w.Allow(sim.RuleOneEvent)
 		d.answer("delete Machine", webhookFails)
 		repair := d.answer("patch ScheduledMachine", webhookFails)
@@ -67,7 +67,7 @@ func TestRemoval_CopiesTheHoldAfterAnOutage(t *testing.T) {
 }
 
 func TestRemoval_CompletesIfAPolicyDeniesItsEvent(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.w.Allow(sim.RuleOneEvent)
 		d.answer("create Event", policyDenies)
 		d.reclaim()
@@ -79,7 +79,7 @@ func TestJobPod_IsMarkedAfterATransientError(t *testing.T) {
 		"etcd":     apierrors.NewInternalError(errors.New("etcdserver: leader changed")),
 		"overload": apierrors.NewTooManyRequests("try again later", 0),
 		"network":  errors.New("connection reset by peer"),
-	}, func(t *testing.T, d desk, err error) {
+	}, func(t *testing.T, d hostFixture, err error) {
 		pod := d.runJobPod("writer", claimedDisk)
 		repair := d.answer("patch Pod/status", sim.Answer{Refuse: err})
 		d.Start(sim.Program)
@@ -96,7 +96,7 @@ func TestOwnCleanUp_DoesNotWaitForPodsThatCannotBeDeleted(t *testing.T) {
 	for _, version := range []string{"v1.34.1+k0s.0", "v1.37.0+k0s.0"} {
 		for _, request := range []string{"list Pod", "delete Pod"} {
 			t.Run(version+" "+request, func(t *testing.T) {
-				eachLent(t, commands+`,"bootstrapSpec":{"spec":{"version":"`+version+`"}}`, answers, func(_ *testing.T, d desk, answer sim.Answer) {
+				eachLent(t, commands+`,"bootstrapSpec":{"spec":{"version":"`+version+`"}}`, answers, func(_ *testing.T, d hostFixture, answer sim.Answer) {
 					d.w.Allow(sim.RuleNodeGone, sim.RuleOneEvent)
 					d.answer(request, answer)
 					d.request()
@@ -108,7 +108,7 @@ func TestOwnCleanUp_DoesNotWaitForPodsThatCannotBeDeleted(t *testing.T) {
 }
 
 func TestRemoval_RestartsItsDeadlineAfterAPause(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.patch(d.w.Management, d.w.Cluster(), `{"spec":{"paused":true}}`)
 		d.annotate(d.Machine(), "pre-terminate.delete.hook.machine.cluster.x-k8s.io/backup", `""`)
 		d.Start(sim.Program)

@@ -10,14 +10,14 @@ import (
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
-func (d desk) isTainted() bool { return childcluster.NodeOf(d.Node()).NotArmed }
+func (d hostFixture) isTainted() bool { return childcluster.NodeOf(d.Node()).NotArmed }
 
 func TestRenewal_IsJudgedByTheAgentsOwnInterval(t *testing.T) {
 	type agent struct {
 		writesPerHour int
 		timeout       time.Duration
 	}
-	each(t, map[string]agent{"current": {12, 370 * time.Second}, "1.2.0": {72, 2 * time.Minute}}, func(t *testing.T, d desk, version string, want agent) {
+	each(t, map[string]agent{"current": {12, 370 * time.Second}, "1.2.0": {72, 2 * time.Minute}}, func(t *testing.T, d hostFixture, version string, want agent) {
 		if version != "current" {
 			d.Break(sim.EarlierAgent)
 		}
@@ -36,7 +36,7 @@ func TestRenewal_IsJudgedByTheAgentsOwnInterval(t *testing.T) {
 }
 
 func TestRenewal_IsAwaitedAfterAnOutageOfTheController(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add("").await("the agent has its configuration", func() bool { return d.AgentConfig() != nil })
 		d.w.Pass(3 * time.Second)
 		d.w.StopController()

@@ -13,15 +13,15 @@ import (
 func TestReplacement_RepairsABrokenMachine(t *testing.T) {
 	type row struct {
 		defect sim.Defect
-		event  func(desk)
+		event  func(hostFixture)
 	}
 	each(t, map[string]row{
 		"never registered":      {defect: sim.NoRegistration},
 		"never Ready":           {defect: sim.NotReady},
-		"Node deleted":          {event: func(d desk) { require.NoError(d.t, d.w.Child.Delete(d.t.Context(), d.Node())) }},
-		"new CA":                {event: desk.RevokeCredential},
-		"RemoteMachine deleted": {sim.NoLogin, func(d desk) { require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.RemoteMachine())) }},
-	}, func(t *testing.T, d desk, _ string, tt row) {
+		"Node deleted":          {event: func(d hostFixture) { require.NoError(d.t, d.w.Child.Delete(d.t.Context(), d.Node())) }},
+		"new CA":                {event: hostFixture.RevokeCredential},
+		"RemoteMachine deleted": {sim.NoLogin, func(d hostFixture) { require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.RemoteMachine())) }},
+	}, func(t *testing.T, d hostFixture, _ string, tt row) {
 		d.w.Add(d.Name)
 		d.Break(tt.defect)
 		d.w.Pass(time.Minute)
@@ -39,7 +39,7 @@ func TestReplacement_RepairsABrokenMachine(t *testing.T) {
 }
 
 func TestReplacement_BacksOffToOneJoinADay(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.w.Lent("ws-2", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = nil }) // otherwise the limit is 90 minutes
 		d.w.Add(d.Name)
 		d.Break(sim.NoAgentImage)
@@ -63,8 +63,8 @@ func TestReplacement_BacksOffToOneJoinADay(t *testing.T) {
 }
 
 func TestReplacement_SparesAMachineThatIsNotBroken(t *testing.T) {
-	flapping := func(defect sim.Defect, lasts time.Duration) func(desk) {
-		return func(d desk) {
+	flapping := func(defect sim.Defect, lasts time.Duration) func(hostFixture) {
+		return func(d hostFixture) {
 			for range 30 {
 				d.Break(defect)
 				d.w.Pass(lasts)
@@ -73,13 +73,13 @@ func TestReplacement_SparesAMachineThatIsNotBroken(t *testing.T) {
 			}
 		}
 	}
-	eachLent(t, "", map[string]func(desk){
+	eachLent(t, "", map[string]func(hostFixture){
 		"the Node flaps":             flapping(sim.NotReady, time.Minute),
 		"the agent restarts":         flapping(sim.AgentDead, time.Second),
 		"the agent is dead at times": flapping(sim.AgentDead, 3*time.Minute),
-		"the host sleeps":            func(d desk) { d.Sleep(); d.w.Pass(time.Hour); d.PowerOn() },
-		"the child cluster is down":  func(d desk) { d.w.ChildDown(); d.w.Pass(time.Hour); d.w.ChildUp() },
-	}, func(t *testing.T, d desk, trouble func(desk)) {
+		"the host sleeps":            func(d hostFixture) { d.Sleep(); d.w.Pass(time.Hour); d.PowerOn() },
+		"the child cluster is down":  func(d hostFixture) { d.w.ChildDown(); d.w.Pass(time.Hour); d.w.ChildUp() },
+	}, func(t *testing.T, d hostFixture, trouble func(hostFixture)) {
 		trouble(d)
 		d.AwaitLent(5 * time.Minute)
 		d.w.Pass(20 * time.Minute)
@@ -90,10 +90,10 @@ func TestReplacement_SparesAMachineThatIsNotBroken(t *testing.T) {
 }
 
 func TestReplacement_SparesASlowJoin(t *testing.T) {
-	each(t, map[string]func(desk){
-		"the host refuses":   func(d desk) { d.Start(sim.Program); d.w.Pass(time.Hour); d.Close(sim.Program) },
-		"the set-up is slow": func(d desk) { d.SetUpTime = 25 * time.Minute; d.w.Pass(d.SetUpTime) },
-		"the agent arms while the controller is down": func(d desk) {
+	each(t, map[string]func(hostFixture){
+		"the host refuses":   func(d hostFixture) { d.Start(sim.Program); d.w.Pass(time.Hour); d.Close(sim.Program) },
+		"the set-up is slow": func(d hostFixture) { d.SetUpTime = 25 * time.Minute; d.w.Pass(d.SetUpTime) },
+		"the agent arms while the controller is down": func(d hostFixture) {
 			d.awaitCondition("AwaitingNode=True/AgentNotArmed", "")
 			d.w.Pass(3 * time.Second)
 			d.w.StopController()
@@ -101,7 +101,7 @@ func TestReplacement_SparesASlowJoin(t *testing.T) {
 			require.True(d.t, d.Armed())
 			d.w.StartController(sim.Flags{})
 		},
-	}, func(t *testing.T, d desk, _ string, delay func(desk)) {
+	}, func(t *testing.T, d hostFixture, _ string, delay func(hostFixture)) {
 		delay(d.add(""))
 		d.AwaitLent(5 * time.Minute)
 		d.w.Always("the Node takes pods", 20*time.Minute, d.Schedulable)
@@ -110,14 +110,14 @@ func TestReplacement_SparesASlowJoin(t *testing.T) {
 }
 
 func TestRestore_RecordsTheCreationOfTheMachine(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Status = v1alpha1.ScheduledMachineStatus{} })
 		d.await("the status has the time", func() bool { return d.SM().Status.LastScheduledTime != nil })
 	})
 }
 
 func TestRestore_UncordonsWithoutTheRecordOfTheShutdown(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		restore := d.w.BackUpManagement()
 		d.spec(specClosed)
 		d.await("the Node is cordoned", func() bool { return d.Node().Spec.Unschedulable })

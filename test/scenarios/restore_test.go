@@ -11,7 +11,7 @@ import (
 
 // recreate does what Velero and `clusterctl move` do: the objects get another UID, and lose their
 // status and owner references.
-func (d desk) recreate(objects ...client.Object) {
+func (d hostFixture) recreate(objects ...client.Object) {
 	for _, stored := range objects {
 		object := stored.DeepCopyObject().(client.Object)
 		d.patch(d.w.Management, object, `{"metadata":{"finalizers":null}}`)
@@ -25,7 +25,7 @@ func (d desk) recreate(objects ...client.Object) {
 }
 
 func TestRestore_KeepsAHoldThatHasJustBegun(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		held := d.reclaim()
 		d.w.StopController()
 		d.recreate(d.SM())

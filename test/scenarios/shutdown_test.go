@@ -12,7 +12,7 @@ import (
 )
 
 func TestSchedule_MachineFollowsItThroughAllPhases(t *testing.T) {
-	withLent(t, `"schedule":{"hoursOfDay":["19","21"]}`, func(t *testing.T, d desk) {
+	withLent(t, `"schedule":{"hoursOfDay":["19","21"]}`, func(t *testing.T, d hostFixture) {
 		d.AwaitPhase(v1alpha1.PhaseShuttingDown, time.Hour)
 		require.WithinDuration(t, sim.Monday().Add(time.Hour), time.Now(), 2*time.Second)
 		d.w.Always("the pods run during the grace period", 5*time.Minute, func() bool { return d.Containers() == 3 })
@@ -30,13 +30,13 @@ func TestSchedule_MachineFollowsItThroughAllPhases(t *testing.T) {
 }
 
 func TestShutdown_IsInterrupted(t *testing.T) {
-	stages := map[string]func(desk){
-		"in the grace period": func(d desk) {
+	stages := map[string]func(hostFixture){
+		"in the grace period": func(d hostFixture) {
 			d.spec(specClosed)
 			d.awaitCondition("ShuttingDown=True/GracePeriod", "The drain of Node")
 		},
-		"in the drain": desk.beginDrain,
-		"in the drain of the next leader": func(d desk) {
+		"in the drain": hostFixture.beginDrain,
+		"in the drain of the next leader": func(d hostFixture) {
 			d.beginDrain()
 			before := d.SM().Status.Shutdown
 			d.w.KillLeader()
@@ -45,10 +45,10 @@ func TestShutdown_IsInterrupted(t *testing.T) {
 			require.True(d.t, d.Node().Spec.Unschedulable)
 		},
 	}
-	for name, interrupt := range map[string]func(desk){
-		"by the owner":       func(d desk) { d.Start(sim.Program); d.awaitOut(v1alpha1.PhaseDisabled) },
-		"by the kill switch": func(d desk) { d.spec(specKill); d.awaitOut(v1alpha1.PhaseTerminated) },
-		"by the schedule": func(d desk) {
+	for name, interrupt := range map[string]func(hostFixture){
+		"by the owner":       func(d hostFixture) { d.Start(sim.Program); d.awaitOut(v1alpha1.PhaseDisabled) },
+		"by the kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1alpha1.PhaseTerminated) },
+		"by the schedule": func(d hostFixture) {
 			d.spec(specOpen)
 			d.AwaitLent(time.Second)
 			d.staysIn()
@@ -57,7 +57,7 @@ func TestShutdown_IsInterrupted(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			eachLent(t, "", stages, func(_ *testing.T, d desk, reach func(desk)) {
+			eachLent(t, "", stages, func(_ *testing.T, d hostFixture, reach func(hostFixture)) {
 				reach(d)
 				d.w.Always("the agent stays armed", 30*time.Second, d.Armed)
 				interrupt(d)
@@ -67,7 +67,7 @@ func TestShutdown_IsInterrupted(t *testing.T) {
 }
 
 func TestShutdown_KeepsCordonOfAdministrator(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.patch(d.w.Child, d.Node(), `{"spec":{"unschedulable":true}}`)
 		d.w.Pass(time.Second)
 		d.beginDrain()
@@ -78,14 +78,14 @@ func TestShutdown_KeepsCordonOfAdministrator(t *testing.T) {
 }
 
 func TestDrain_EndsAtItsTimeout(t *testing.T) {
-	eachLent(t, specNoGrace, map[string]func(desk){
-		"with a PodDisruptionBudget": desk.beginDrain,
-		"without the child cluster": func(d desk) {
+	eachLent(t, specNoGrace, map[string]func(hostFixture){
+		"with a PodDisruptionBudget": hostFixture.beginDrain,
+		"without the child cluster": func(d hostFixture) {
 			d.w.ChildDown()
 			d.spec(specClosed)
 			d.awaitCondition("ShuttingDown=True/NotConnected", "Node ws-1 cannot be drained")
 		},
-	}, func(t *testing.T, d desk, block func(desk)) {
+	}, func(t *testing.T, d hostFixture, block func(hostFixture)) {
 		end := time.Now().Add(5 * time.Minute)
 		block(d)
 		d.w.Await("the Machine is deleted", time.Hour, d.machineDeleted)
@@ -97,7 +97,7 @@ func TestDrain_EndsAtItsTimeout(t *testing.T) {
 }
 
 func TestShutdown_ReportsDeletionHook(t *testing.T) {
-	withLent(t, specNoGrace, func(_ *testing.T, d desk) {
+	withLent(t, specNoGrace, func(_ *testing.T, d hostFixture) {
 		const hook = "pre-terminate.delete.hook.machine.cluster.x-k8s.io/backup"
 		d.annotate(d.Machine(), hook, `""`)
 		d.spec(specClosed)
@@ -110,7 +110,7 @@ func TestShutdown_ReportsDeletionHook(t *testing.T) {
 
 // k0smotron never releases a RemoteMachine that is deleted before its Machine has bootstrap data.
 func TestShutdown_WaitsForBootstrapDataUnlikeKillSwitch(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add(specNoGrace).await("the Machine has a finalizer", func() bool { return d.Machine() != nil && d.Machine().GetFinalizers() != nil })
 		d.annotate(d.Machine(), "cluster.x-k8s.io/paused", `""`)
 		d.spec(specClosed)
@@ -130,7 +130,7 @@ func TestDeletion_InEveryPhase(t *testing.T) {
 	each(t, map[v1alpha1.Phase]string{
 		"Pending": "", "Active": "", "ShuttingDown": specClosed, "Inactive": specClosed, "Disabled": specDisabled,
 		"Terminated": specKill, "Error": specInvalid,
-	}, func(_ *testing.T, d desk, phase v1alpha1.Phase, spec string) {
+	}, func(_ *testing.T, d hostFixture, phase v1alpha1.Phase, spec string) {
 		if d.add(specNoGrace); spec != "" {
 			d.AwaitLent(2 * time.Minute)
 			d.spec(spec)
@@ -142,7 +142,7 @@ func TestDeletion_InEveryPhase(t *testing.T) {
 }
 
 func TestPausedCluster_DelaysScheduleButNotOwner(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		pause := func(paused bool) {
 			d.patch(d.w.Management, d.w.Cluster(), fmt.Sprintf(`{"spec":{"paused":%t}}`, paused))
 		}

@@ -22,7 +22,7 @@ func (m *monitor) awaitAlert(limit time.Duration) {
 }
 
 func TestSlowJoin_OnlyWarns(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add("").SetUpTime = 58 * time.Minute
 		m := d.monitor()
 		m.staysQuiet(57 * time.Minute)
@@ -33,7 +33,7 @@ func TestSlowJoin_OnlyWarns(t *testing.T) {
 }
 
 func TestSlowJoin_ThatHangsIsReportedAlthoughLaterHostsJoin(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add("").SetUpTime = 24 * time.Hour
 		m := d.monitor()
 		m.staysQuiet(55 * time.Minute)
@@ -47,7 +47,7 @@ func TestSlowJoin_ThatHangsIsReportedAlthoughLaterHostsJoin(t *testing.T) {
 }
 
 func TestSlowJoin_ThatHangsIsReportedAfterTheQueueHasEnded(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.other("ws-2").add("").SetUpTime = 30 * time.Minute
 		d.w.Pass(time.Minute)
 		d.add("").SetUpTime = 24 * time.Hour
@@ -59,7 +59,7 @@ func TestSlowJoin_ThatHangsIsReportedAfterTheQueueHasEnded(t *testing.T) {
 
 // In the second fleet, the last Machines wait for a worker of k0smotron for more than an hour.
 func TestSlowJoin_QueueThatMovesIsNeitherReportedNorRepaired(t *testing.T) {
-	each(t, map[int]time.Duration{40: 8 * time.Minute, 15: 40 * time.Minute}, func(t *testing.T, d desk, hosts int, setUp time.Duration) {
+	each(t, map[int]time.Duration{40: 8 * time.Minute, 15: 40 * time.Minute}, func(t *testing.T, d hostFixture, hosts int, setUp time.Duration) {
 		var monitors []*monitor
 		for i := range hosts {
 			h := d.other(fmt.Sprint("ws-", i+1)).add("")
@@ -84,7 +84,7 @@ func TestSlowJoin_QueueThatMovesIsNeitherReportedNorRepaired(t *testing.T) {
 // k0smotron writes nothing when an attempt begins or when it repeats a failure, so this join looks like
 // an owner who still works. docs/on-call.md describes the limit.
 func TestSlowJoin_ThatHangsAfterARefusalIsReportedWhenItsMachineIsDeleted(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Start(sim.Program)
 		d.add("").SetUpTime = 24 * time.Hour
 		m := d.monitor()

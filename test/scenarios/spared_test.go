@@ -12,7 +12,7 @@ import (
 )
 
 func TestStray_SparesAForeignNodeWithTheSameName(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		byHand, lent := d.add(specClosed), d.other("ws-2").add(specClosed)
 		byHand.register(&corev1.Node{})
 		theirs := &corev1.Node{}
@@ -24,7 +24,7 @@ func TestStray_SparesAForeignNodeWithTheSameName(t *testing.T) {
 }
 
 func TestStray_SparesTheNodeOfAnotherManagementCluster(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		asked := func(n *corev1.Node) bool { return n.Annotations[v1alpha1.UnclaimedAnnotation] != "" }
 		other, node := d.other("theirs"), &corev1.Node{}
 		node.Annotations = map[string]string{v1alpha1.LentToAnnotation: d.Node().Annotations[v1alpha1.LentToAnnotation]}
@@ -39,7 +39,7 @@ func TestStray_SparesTheNodeOfAnotherManagementCluster(t *testing.T) {
 }
 
 func TestReplacement_SparesAMachineWhoseProviderIDIsCopied(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.copyProviderID()
 		d.add("").await("the Node takes pods", d.Schedulable)
 		d.w.Always("the Node takes pods", 30*time.Minute, d.Schedulable)
@@ -50,7 +50,7 @@ func TestReplacement_SparesAMachineWhoseProviderIDIsCopied(t *testing.T) {
 
 func TestDrain_IsNotCutShortByANewList(t *testing.T) {
 	for _, list := range []string{`"killIfCommands":["idea"`, `"killIfCommands":["idea",""`} { // the second keeps AgentReady False
-		withLent(t, `"nodeDrainTimeout":"2h",`+list+`]`, func(_ *testing.T, d desk) {
+		withLent(t, `"nodeDrainTimeout":"2h",`+list+`]`, func(_ *testing.T, d hostFixture) {
 			d.beginDrain()
 			d.w.Pass(11 * time.Minute)
 			d.answer("patch ConfigMap", sim.Answer{Delay: time.Second})
@@ -61,7 +61,7 @@ func TestDrain_IsNotCutShortByANewList(t *testing.T) {
 }
 
 func TestOrphan_IsDeletedWhenItsClusterIsBack(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.w.ChildDown()
 		d.w.Pass(time.Minute)
 		d.spec(specKill)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestMachineReady_ReportsCause(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Break(sim.NotReady)
 		d.add(specTainted + "," + specNoAgent)
 		for _, reason := range []string{"WaitingForBootstrap", "WaitingForInfrastructure", "WaitingForNode", "NodeNotReady"} {
@@ -34,7 +34,7 @@ func TestInvalidSchedule_KeepsMachineUntilCorrectedOrDisabled(t *testing.T) {
 	eachLent(t, specNoGrace, map[string]fault{
 		"zone": {specInvalid, "spec.schedule.timezone"},
 		"cron": {`"schedule":{"cron":"61 * * * *","daysOfWeek":null,"hoursOfDay":null}`, "spec.schedule.cron"},
-	}, func(t *testing.T, d desk, f fault) {
+	}, func(t *testing.T, d hostFixture, f fault) {
 		d.spec(f.spec)
 		d.awaitCondition("Stalled=True/InvalidSchedule", f.field)
 		d.awaitCondition("Ready=False/InvalidSchedule", "")
@@ -56,7 +56,7 @@ func TestInvalidSchedule_KeepsMachineUntilCorrectedOrDisabled(t *testing.T) {
 
 // After a rejection, the user can change every part of the spec, not only the rejected one.
 func TestTemplate_CorrectedBeforeMachineExists(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		allow := d.forbid("create Machine")
 		d.w.Add(d.Name, sim.Address(d.other("wrong").Name)).AwaitPhase(v1alpha1.PhaseError, time.Minute)
 		bootstrap := d.WorkerConfig().GetUID()
@@ -75,7 +75,7 @@ func TestTemplate_CorrectedBeforeMachineExists(t *testing.T) {
 // The objects were written for the previous version. Their clusters do not exist.
 func TestExistingObjects_FollowTheirSchedules(t *testing.T) {
 	for _, file := range []string{"basic.yaml", "weekend-cron.yaml", "tainted.yaml"} {
-		withDesk(t, func(t *testing.T, d desk) {
+		withDesk(t, func(t *testing.T, d hostFixture) {
 			sm := manifest[v1alpha1.ScheduledMachine]("testdata/scheduledmachines/" + file)
 			sm.Namespace, sm.Name, sm.Spec.KillSwitch, sm.Spec.Schedule.Enabled = sim.Namespace, d.Name, false, nil
 			require.NoError(t, d.w.Management.Create(t.Context(), sm))

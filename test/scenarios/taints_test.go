@@ -24,19 +24,19 @@ func noSchedule(pairs ...string) (taints []v1alpha1.NodeTaint) {
 	return taints
 }
 
-func (d desk) specTaints(pairs ...string) {
+func (d hostFixture) specTaints(pairs ...string) {
 	d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule(pairs...) })
 }
 
 // taintNode replaces the Node's taints, like an administrator.
-func (d desk) taintNode(pairs ...string) {
+func (d hostFixture) taintNode(pairs ...string) {
 	taints, err := json.Marshal(noSchedule(pairs...))
 	require.NoError(d.t, err)
 	d.patch(d.w.Child, d.Node(), fmt.Sprintf(`{"spec":{"taints":%s}}`, taints))
 }
 
 // awaitTaints gives the controller a minute, and checks the Node's taints.
-func (d desk) awaitTaints(want ...string) {
+func (d hostFixture) awaitTaints(want ...string) {
 	d.t.Helper()
 	d.w.Pass(time.Minute)
 	var got []string
@@ -47,7 +47,7 @@ func (d desk) awaitTaints(want ...string) {
 }
 
 func TestTaints_FollowSpec(t *testing.T) {
-	withLent(t, specTainted, func(_ *testing.T, d desk) {
+	withLent(t, specTainted, func(_ *testing.T, d hostFixture) {
 		d.awaitCondition("NodeTainted=True/"+v1alpha1.ReasonTaintsApplied, "")
 		d.taintNode()
 		d.awaitTaints("lent=1")
@@ -66,7 +66,7 @@ func TestTaints_FollowSpec(t *testing.T) {
 }
 
 func TestTaints_AreThereFromRegistration(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule("lent=1", "desk") })
 		d.await("the Machine exists", func() bool { return d.Machine() != nil })
 		d.w.StopController()
@@ -84,7 +84,7 @@ func TestTaints_AreThereFromRegistration(t *testing.T) {
 
 // The API server rejects a Node that has a key and effect twice.
 func TestTaints_OfArgsAreNotRegisteredTwice(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) {
 			sm.Spec.NodeTaints = noSchedule("lent=1", "desk")
 			sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"args":["--taints=lent=1:NoSchedule,big-desk:NoSchedule"]}`)
@@ -101,7 +101,7 @@ func TestTaints_OfArgsAreNotRegisteredTwice(t *testing.T) {
 }
 
 func TestTaints_KeepTaintOfAdministrator(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.taintNode("lent=admin", "equal")
 		d.awaitTaints("lent=admin", "equal")
 		d.specTaints("lent=1", "equal", "free")
@@ -123,7 +123,7 @@ func TestTaints_KeepTaintOfAdministrator(t *testing.T) {
 // The recorded taints belong to the deleted Node. On a new one, a taint with their key belongs to
 // the administrator.
 func TestReplacedNode_GetsTaintsAndAgent(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Break(sim.NoGuard) // it would clean a host whose Node was deleted
 		d.add("").AwaitLent(2 * time.Minute)
 		d.specTaints("lent=1", "free")

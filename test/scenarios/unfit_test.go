@@ -14,10 +14,10 @@ import (
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
-func (d desk) isUnfit() bool { return blocked(d.Host) == v1alpha1.ReasonHostUnfit }
+func (d hostFixture) isUnfit() bool { return blocked(d.Host) == v1alpha1.ReasonHostUnfit }
 
 // sleepUnfit has the host refuse, and suspend before it is reported.
-func (d desk) sleepUnfit() {
+func (d hostFixture) sleepUnfit() {
 	d.t.Helper()
 	d.add("").Refusal = hostscripts.StatusDiskFull
 	d.w.Pass(2 * time.Minute)
@@ -27,7 +27,7 @@ func (d desk) sleepUnfit() {
 }
 
 func TestUnfitHost_StaysReportedByDayAndNight(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Refusal, d.SuspendAfter = hostscripts.StatusDiskFull, 20*time.Minute
 		d.Lock()
 		d.Sleep()
@@ -50,12 +50,12 @@ func TestUnfitHost_StaysReportedByDayAndNight(t *testing.T) {
 }
 
 func TestUnfitHost_StaysReportedWithoutProofOfARepair(t *testing.T) {
-	each(t, map[string]func(desk){
-		"the owner works":     func(d desk) { d.PowerOn(); d.Start(sim.Program) },
-		"the spec changes":    func(d desk) { d.spec(specPreinstalled); d.PowerOn() },
-		"the schedule closes": func(d desk) { d.spec(specClosed) },
-		"a pause":             func(d desk) { d.pauseCluster(true) },
-	}, func(t *testing.T, d desk, _ string, change func(desk)) {
+	each(t, map[string]func(hostFixture){
+		"the owner works":     func(d hostFixture) { d.PowerOn(); d.Start(sim.Program) },
+		"the spec changes":    func(d hostFixture) { d.spec(specPreinstalled); d.PowerOn() },
+		"the schedule closes": func(d hostFixture) { d.spec(specClosed) },
+		"a pause":             func(d hostFixture) { d.pauseCluster(true) },
+	}, func(t *testing.T, d hostFixture, _ string, change func(hostFixture)) {
 		d.sleepUnfit()
 		change(d)
 		d.w.Always("it is reported", 30*time.Minute, d.isUnfit)
@@ -64,11 +64,11 @@ func TestUnfitHost_StaysReportedWithoutProofOfARepair(t *testing.T) {
 }
 
 func TestUnfitHost_IsForgotten(t *testing.T) {
-	each(t, map[string]func(desk){
-		"it joins":    func(d desk) { d.Refusal = 0; d.PowerOn() },
-		"disabled":    func(d desk) { d.spec(specDisabled) },
-		"kill switch": func(d desk) { d.spec(specKill) },
-	}, func(_ *testing.T, d desk, _ string, end func(desk)) {
+	each(t, map[string]func(hostFixture){
+		"it joins":    func(d hostFixture) { d.Refusal = 0; d.PowerOn() },
+		"disabled":    func(d hostFixture) { d.spec(specDisabled) },
+		"kill switch": func(d hostFixture) { d.spec(specKill) },
+	}, func(_ *testing.T, d hostFixture, _ string, end func(hostFixture)) {
 		d.sleepUnfit()
 		end(d)
 		d.w.Await("it is not reported", 5*time.Minute, func() bool { return !d.isUnfit() })
@@ -80,18 +80,18 @@ func TestUnfitHost_IsForgotten(t *testing.T) {
 }
 
 func TestUnfitHost_IsForgottenWhenALaterStepFails(t *testing.T) {
-	each(t, map[string]func(desk){
-		"a download after a full disk": func(d desk) {
+	each(t, map[string]func(hostFixture){
+		"a download after a full disk": func(d hostFixture) {
 			d.sleepUnfit()
 			d.Refusal = hostscripts.StatusNoDownload
 		},
-		"the owner after an upload": func(d desk) {
+		"the owner after an upload": func(d hostFixture) {
 			d.Break(sim.NoSudo)
 			d.sleepUnfit()
 			d.Repair(sim.NoSudo)
 			d.Refusal = hostscripts.StatusProgramRuns
 		},
-	}, func(_ *testing.T, d desk, _ string, prepare func(desk)) {
+	}, func(_ *testing.T, d hostFixture, _ string, prepare func(hostFixture)) {
 		prepare(d)
 		d.PowerOn()
 		d.w.Pass(5 * time.Minute)
@@ -100,11 +100,11 @@ func TestUnfitHost_IsForgottenWhenALaterStepFails(t *testing.T) {
 }
 
 func TestUnfitHost_HidesNoOtherFault(t *testing.T) {
-	each(t, map[string]func(desk){
-		v1alpha1.ReasonInvalidSchedule:          func(d desk) { d.spec(specInvalid) },
-		v1alpha1.ReasonMachineDeleting:          func(d desk) { d.keepMachine().spec(specClosed) },
-		v1alpha1.ReasonWaitingForInfrastructure: func(d desk) { d.Break(sim.NoLogin) },
-	}, func(t *testing.T, d desk, reason string, begin func(desk)) {
+	each(t, map[string]func(hostFixture){
+		v1alpha1.ReasonInvalidSchedule:          func(d hostFixture) { d.spec(specInvalid) },
+		v1alpha1.ReasonMachineDeleting:          func(d hostFixture) { d.keepMachine().spec(specClosed) },
+		v1alpha1.ReasonWaitingForInfrastructure: func(d hostFixture) { d.Break(sim.NoLogin) },
+	}, func(t *testing.T, d hostFixture, reason string, begin func(hostFixture)) {
 		d.sleepUnfit()
 		begin(d)
 		d.PowerOn()

@@ -20,20 +20,20 @@ import (
 
 const specOwnCommands = `"bootstrapSpec":{"spec":{"preStartCommands":["install-drivers"]}}`
 
-func (d desk) lend(spec string) desk {
+func (d hostFixture) lend(spec string) hostFixture {
 	d.add(spec).AwaitLent(5 * time.Minute)
 	return d
 }
 
 // keepMachine adds a finalizer that no client removes.
-func (d desk) keepMachine() desk {
+func (d hostFixture) keepMachine() hostFixture {
 	machine := d.Machine().DeepCopy()
 	machine.SetFinalizers(append(machine.GetFinalizers(), "example.org/stays"))
 	require.NoError(d.t, d.w.Management.Update(d.t.Context(), machine))
 	return d
 }
 
-func (d desk) pauseCluster(paused bool) {
+func (d hostFixture) pauseCluster(paused bool) {
 	d.patch(d.w.Management, d.w.Cluster(), fmt.Sprintf(`{"spec":{"paused":%t}}`, paused))
 }
 
@@ -50,12 +50,12 @@ func (m *monitor) staysQuiet(d time.Duration) {
 func TestVerdict_LastingFaultHasAnErrorAndAnAlertWithin30Minutes(t *testing.T) {
 	const stuck, replaced, apiError = "FiveSpotMachineBlocked", "FiveSpotMachineReplaced", "FiveSpotAPIError"
 	const leave = specClosed + "," + specNoGrace
-	refuses := func(status int) func(desk) { return func(d desk) { d.add("").Refusal = status } }
-	joinsWith := func(defect sim.Defect) func(desk) { return func(d desk) { d.add("").Break(defect) } }
+	refuses := func(status int) func(hostFixture) { return func(d hostFixture) { d.add("").Refusal = status } }
+	joinsWith := func(defect sim.Defect) func(hostFixture) { return func(d hostFixture) { d.add("").Break(defect) } }
 	down := sim.Answer{Refuse: webhookDown("failed calling webhook")}
 	type fault struct {
 		alert, says string
-		begin       func(desk)
+		begin       func(hostFixture)
 	}
 	each(t, map[string]fault{
 		"full disk":          {stuck, "disk is too full", refuses(hostscripts.StatusDiskFull)},
@@ -65,45 +65,45 @@ func TestVerdict_LastingFaultHasAnErrorAndAnAlertWithin30Minutes(t *testing.T) {
 		"no sudo":            {stuck, "useSudo", joinsWith(sim.NoSudo)},
 		"revoked key":        {replaced, "no Ready Node", joinsWith(sim.NoLogin)},
 		"no registration":    {replaced, "no Ready Node", joinsWith(sim.NoRegistration)},
-		"Node is not Ready":  {replaced, "no Ready Node", func(d desk) { d.lend("").Break(sim.NotReady) }},
+		"Node is not Ready":  {replaced, "no Ready Node", func(d hostFixture) { d.lend("").Break(sim.NotReady) }},
 		"no agent":           {replaced, "agents error", joinsWith(sim.NoAgentImage)},
-		"invalid schedule":   {stuck, "InvalidSchedule", func(d desk) { d.add(specInvalid) }},
-		"invalid entry":      {stuck, "InvalidEntry", func(d desk) { d.lend("").spec(`"killIfCommands":["idea","kubelet"]`) }},
-		"disk pressure":      {stuck, "DiskPressure", func(d desk) { d.lend("").SetPressure(corev1.NodeDiskPressure, true) }},
-		"deletion hangs":     {stuck, "MachineDeleting", func(d desk) { d.lend("").keepMachine().spec(leave) }},
-		"reclaim hangs":      {stuck, "MachineDeleting", func(d desk) { d.lend("").keepMachine().Start(sim.Program) }},
-		"kill switch hangs":  {stuck, "MachineDeleting", func(d desk) { d.lend("").keepMachine().spec(specKill) }},
-		"child cluster down": {"FiveSpotChildClusterLost", "child cluster", func(d desk) { d.lend("").w.ChildDown() }},
-		"no Cluster": {stuck, "ClusterGone", func(d desk) {
+		"invalid schedule":   {stuck, "InvalidSchedule", func(d hostFixture) { d.add(specInvalid) }},
+		"invalid entry":      {stuck, "InvalidEntry", func(d hostFixture) { d.lend("").spec(`"killIfCommands":["idea","kubelet"]`) }},
+		"disk pressure":      {stuck, "DiskPressure", func(d hostFixture) { d.lend("").SetPressure(corev1.NodeDiskPressure, true) }},
+		"deletion hangs":     {stuck, "MachineDeleting", func(d hostFixture) { d.lend("").keepMachine().spec(leave) }},
+		"reclaim hangs":      {stuck, "MachineDeleting", func(d hostFixture) { d.lend("").keepMachine().Start(sim.Program) }},
+		"kill switch hangs":  {stuck, "MachineDeleting", func(d hostFixture) { d.lend("").keepMachine().spec(specKill) }},
+		"child cluster down": {"FiveSpotChildClusterLost", "child cluster", func(d hostFixture) { d.lend("").w.ChildDown() }},
+		"no Cluster": {stuck, "ClusterGone", func(d hostFixture) {
 			require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.w.Cluster()))
 			d.w.Pass(time.Second)
 			d.add("")
 		}},
-		"address in use": {stuck, "another machine", func(d desk) {
+		"address in use": {stuck, "another machine", func(d hostFixture) {
 			d.other("ws-2").lend("")
 			d.w.Add(d.Name, sim.Address("ws-2"))
 		}},
-		"drain fails": {stuck, "Draining", func(d desk) {
+		"drain fails": {stuck, "Draining", func(d hostFixture) {
 			d.lend("").answer("list Pod", down)
 			d.spec(leave + `,"nodeDrainTimeout":"0s"`)
 		}},
-		"ConfigMap is refused": {"FiveSpotAgentNotArmed", "NotProjected", func(d desk) {
+		"ConfigMap is refused": {"FiveSpotAgentNotArmed", "NotProjected", func(d hostFixture) {
 			d.lend("").forbid("patch ConfigMap")
 			d.spec(`"killIfCommands":["idea","java"]`)
 		}},
-		"agent dies during a pause": {stuck, "Silent", func(d desk) {
+		"agent dies during a pause": {stuck, "Silent", func(d hostFixture) {
 			d.lend("").pauseCluster(true)
 			d.Break(sim.AgentDead)
 		}},
-		"DELETE fails in a reclaim": {apiError, "failed calling webhook", func(d desk) {
+		"DELETE fails in a reclaim": {apiError, "failed calling webhook", func(d hostFixture) {
 			d.lend("").answer("delete Machine", down)
 			d.request()
 		}},
-		"owner waits": {"FiveSpotRequestWaiting", "its owner waits", func(d desk) {
+		"owner waits": {"FiveSpotRequestWaiting", "its owner waits", func(d hostFixture) {
 			d.lend("").answer("get Node", down)
 			d.request()
 		}},
-	}, func(t *testing.T, d desk, _ string, f fault) {
+	}, func(t *testing.T, d hostFixture, _ string, f fault) {
 		d.w.Allow(sim.RuleOneEvent, sim.RuleNodeGone)
 		f.begin(d)
 		m := d.monitor()
@@ -122,40 +122,40 @@ func TestVerdict_LastingFaultHasAnErrorAndAnAlertWithin30Minutes(t *testing.T) {
 
 // Each wait lasts longer than a deadline and an alert together. What follows it gets a new deadline.
 func TestVerdict_ExplainedWaitHasNoErrorAndNoAlert(t *testing.T) {
-	type wait struct{ begin, end func(desk) }
-	nothing := func(desk) {}
+	type wait struct{ begin, end func(hostFixture) }
+	nothing := func(hostFixture) {}
 	each(t, map[string]wait{
-		"off at the start":       {func(d desk) { d.add("").PowerOff() }, desk.PowerOn},
-		"off while lent":         {func(d desk) { d.lend("").PowerOff() }, desk.PowerOn},
-		"asleep while lent":      {func(d desk) { d.lend("").Sleep() }, desk.PowerOn},
-		"off at the end":         {func(d desk) { d.lend("").PowerOff(); d.spec(specClosed) }, desk.PowerOn},
-		"off at the kill switch": {func(d desk) { d.lend("").PowerOff(); d.spec(specKill) }, desk.PowerOn},
-		"owner works late":       {func(d desk) { d.add("").Start(sim.Program) }, func(d desk) { d.Close(sim.Program) }},
-		"owner keeps the host":   {func(d desk) { d.add("").Break(sim.KeepFile) }, func(d desk) { d.Repair(sim.KeepFile) }},
-		"battery":                {func(d desk) { d.add("").Refusal = hostscripts.StatusOnBattery }, func(d desk) { d.Refusal = 0 }},
-		"long grace period":      {func(d desk) { d.lend("").spec(specClosed + `,"gracefulShutdownTimeout":"41m"`) }, nothing},
-		"slow commands":          {func(d desk) { d.add(specOwnCommands).SetUpTime = 41 * time.Minute }, nothing},
-		"cordon":                 {func(d desk) { d.lend("").EditNode(func(n *corev1.Node) { n.Spec.Unschedulable = true }) }, nothing},
-		"pause":                  {func(d desk) { d.lend("").pauseCluster(true); d.spec(specClosed) }, func(d desk) { d.pauseCluster(false) }},
-		"reclaim during a pause": {func(d desk) { d.lend("").pauseCluster(true); d.Start(sim.Program) }, func(d desk) { d.pauseCluster(false) }},
-		"asleep after a refusal for the owner": {func(d desk) {
+		"off at the start":       {func(d hostFixture) { d.add("").PowerOff() }, hostFixture.PowerOn},
+		"off while lent":         {func(d hostFixture) { d.lend("").PowerOff() }, hostFixture.PowerOn},
+		"asleep while lent":      {func(d hostFixture) { d.lend("").Sleep() }, hostFixture.PowerOn},
+		"off at the end":         {func(d hostFixture) { d.lend("").PowerOff(); d.spec(specClosed) }, hostFixture.PowerOn},
+		"off at the kill switch": {func(d hostFixture) { d.lend("").PowerOff(); d.spec(specKill) }, hostFixture.PowerOn},
+		"owner works late":       {func(d hostFixture) { d.add("").Start(sim.Program) }, func(d hostFixture) { d.Close(sim.Program) }},
+		"owner keeps the host":   {func(d hostFixture) { d.add("").Break(sim.KeepFile) }, func(d hostFixture) { d.Repair(sim.KeepFile) }},
+		"battery":                {func(d hostFixture) { d.add("").Refusal = hostscripts.StatusOnBattery }, func(d hostFixture) { d.Refusal = 0 }},
+		"long grace period":      {func(d hostFixture) { d.lend("").spec(specClosed + `,"gracefulShutdownTimeout":"41m"`) }, nothing},
+		"slow commands":          {func(d hostFixture) { d.add(specOwnCommands).SetUpTime = 41 * time.Minute }, nothing},
+		"cordon":                 {func(d hostFixture) { d.lend("").EditNode(func(n *corev1.Node) { n.Spec.Unschedulable = true }) }, nothing},
+		"pause":                  {func(d hostFixture) { d.lend("").pauseCluster(true); d.spec(specClosed) }, func(d hostFixture) { d.pauseCluster(false) }},
+		"reclaim during a pause": {func(d hostFixture) { d.lend("").pauseCluster(true); d.Start(sim.Program) }, func(d hostFixture) { d.pauseCluster(false) }},
+		"asleep after a refusal for the owner": {func(d hostFixture) {
 			d.add("").Start(sim.Program)
 			d.w.Pass(5 * time.Minute)
 			d.Sleep()
-		}, desk.PowerOn},
-		"long drain": {func(d desk) {
+		}, hostFixture.PowerOn},
+		"long drain": {func(d hostFixture) {
 			d.lend("").blockEvictions()
 			d.spec(specClosed + "," + specNoGrace + `,"nodeDrainTimeout":"41m"`)
 		}, nothing},
-		"no agent is required": {func(d desk) {
+		"no agent is required": {func(d hostFixture) {
 			d.add("").Break(sim.NoAgentImage)
 			d.annotate(d.SM(), v1alpha1.AgentCheckAnnotation, `"off"`)
 		}, nothing},
-		"another machine holds the host": {func(d desk) {
+		"another machine holds the host": {func(d hostFixture) {
 			d.other("ws-2").lend("").reclaim()
 			d.w.Add(d.Name, sim.Address("ws-2"))
 		}, nothing},
-	}, func(_ *testing.T, d desk, _ string, w wait) {
+	}, func(_ *testing.T, d hostFixture, _ string, w wait) {
 		d.PullTime = 30 * time.Second
 		w.begin(d)
 		m := d.monitor()
@@ -168,7 +168,7 @@ func TestVerdict_ExplainedWaitHasNoErrorAndNoAlert(t *testing.T) {
 func TestVerdict_SilentNodeCountsAsOffWithoutProbes(t *testing.T) {
 	noProbes := func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) { r.Hosts.Probe = nil }
 	sim.Run(t, sim.Options{Plant: noProbes}, func(t *testing.T, w *sim.World) {
-		d := desk{w.Lent("ws-1"), t, w}
+		d := hostFixture{w.Lent("ws-1"), t, w}
 		d.PowerOff()
 		d.monitor().staysQuiet(40 * time.Minute)
 		d.awaitCondition("HostAway=/", "")
@@ -176,7 +176,7 @@ func TestVerdict_SilentNodeCountsAsOffWithoutProbes(t *testing.T) {
 }
 
 func TestVerdict_EndsWhenTheHostIsRepaired(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add("").Refusal = hostscripts.StatusDiskFull
 		d.w.Pass(8 * time.Minute)
 		d.w.StopController()
@@ -191,14 +191,14 @@ func TestVerdict_EndsWhenTheHostIsRepaired(t *testing.T) {
 }
 
 func TestVerdict_NamesTheFinalizerThatStays(t *testing.T) {
-	eachLent(t, specNoGrace, map[string]string{"schedule": specClosed, "kill switch": specKill}, func(_ *testing.T, d desk, spec string) {
+	eachLent(t, specNoGrace, map[string]string{"schedule": specClosed, "kill switch": specKill}, func(_ *testing.T, d hostFixture, spec string) {
 		d.keepMachine().spec(spec)
 		d.awaitCondition("ShuttingDown=True/MachineDeleting", "example.org/stays")
 	})
 }
 
 func TestKillSwitch_ThatCannotBeRecordedHasAnEventAndAnAlert(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		stop := failWith(d.w, "patch ScheduledMachine/status", 0, webhookDown)
 		d.spec(specKill)
 		d.w.Pass(2 * time.Minute)
@@ -212,7 +212,7 @@ func TestKillSwitch_ThatCannotBeRecordedHasAnEventAndAnAlert(t *testing.T) {
 
 func TestWaitingOwner_IsInTheMessageColumn(t *testing.T) {
 	sim.Run(t, sim.Options{Flags: sim.Flags{SuspendEject: true}}, func(t *testing.T, w *sim.World) {
-		d := desk{w.Lent("ws-1"), t, w}
+		d := hostFixture{w.Lent("ws-1"), t, w}
 		d.request()
 		w.Pass(time.Minute)
 		require.Contains(t, d.SM().Status.Message, "its owner still waits")
@@ -223,7 +223,7 @@ func TestWaitingOwner_IsInTheMessageColumn(t *testing.T) {
 }
 
 func TestJoinQueue_FailedStatusUpdateIsRepeated(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.add(specClosed).AwaitPhase(v1alpha1.PhaseInactive, time.Minute)
 		for _, name := range "abcdef" {
 			d.w.Add(string(name)).SetUpTime = 4 * time.Minute

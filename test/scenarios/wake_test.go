@@ -97,7 +97,7 @@ func TestWake_LeavesAHostOffThatIsNotDue(t *testing.T) {
 }
 
 func TestWake_OwnerWhoWorksLateAndSwitchesOffIsWoken(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.Start(sim.Program)
 		d.w.Add(d.Name, sim.WakeOnLAN)
 		d.w.Pass(time.Hour)
@@ -109,7 +109,7 @@ func TestWake_OwnerWhoWorksLateAndSwitchesOffIsWoken(t *testing.T) {
 }
 
 func TestWake_ClosingAndOpeningKeepsARefusal(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.SuspendAfter = 20 * time.Minute
 		d.Start(sim.Program)
 		d.Lock()
@@ -127,7 +127,7 @@ func TestWake_ClosingAndOpeningKeepsARefusal(t *testing.T) {
 }
 
 func TestWake_KeepEndsWakingUntilTheHostHasJoined(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Break(sim.KeepFile)
 		d.w.Add(d.Name, sim.WakeOnLAN, openAtNight)
 		d.awaitCondition("WakeSuspended=True/KeptByOwner", "kubectl fivespot return ws-1 -n team-a")
@@ -146,7 +146,7 @@ func TestWake_KeepEndsWakingUntilTheHostHasJoined(t *testing.T) {
 }
 
 func TestWake_ReturnResumesWakingOnce(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		resume := func() {
 			d.annotate(d.SM(), v1alpha1.ReleaseAnnotation, fmt.Sprintf("%q", d.SM().Status.WakeSuspension()))
 		}
@@ -193,7 +193,7 @@ func TestWake_HostsDoNotFallAsleepInTheJoinQueue(t *testing.T) {
 }
 
 func TestWake_HostThatGoesOffBeforeItRegistersIsWoken(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.Break(sim.NoRegistration)
 		d.w.Add(d.Name, sim.WakeOnLAN)
 		d.w.Pass(2 * time.Minute)
@@ -204,7 +204,7 @@ func TestWake_HostThatGoesOffBeforeItRegistersIsWoken(t *testing.T) {
 }
 
 func TestWake_HoldOfAnotherObjectWithTheSameCardLastsUntilItEnds(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.w.Lent(d.Name, sim.WakeOnLAN, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.ReturnAfter = "2h" })
 		d.reclaim()
 		d.spec(specClosed)

@@ -12,7 +12,7 @@ import (
 
 // The schedule is always open, so its next opening cannot end the refusal.
 func TestFleet_RefusalDoesNotEndWakingForGood(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.Start(sim.Program)
 		d.w.Add(d.Name, sim.WakeOnLAN)
 		d.w.Pass(time.Hour)

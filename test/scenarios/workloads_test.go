@@ -21,7 +21,7 @@ import (
 )
 
 // runJobPod starts a pod of a Job on a host, and returns a function that reads it.
-func (d desk) runJobPod(name string, volumes ...corev1.Volume) func() *corev1.Pod {
+func (d hostFixture) runJobPod(name string, volumes ...corev1.Volume) func() *corev1.Pod {
 	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: d.Name, Volumes: volumes}, ObjectMeta: metav1.ObjectMeta{
 		Namespace: sim.PodNamespace, Name: name, Finalizers: []string{"batch.kubernetes.io/job-tracking"},
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: name, UID: "job", Controller: new(true)}},
@@ -47,10 +47,10 @@ func disruptionOf(pod *corev1.Pod) drain.Disruption {
 
 func onlyAtNoon(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"12"} }
 
-var waysToLeave = map[drain.Disruption]func(desk){
-	drain.Reclaimed:  func(d desk) { d.Start(sim.Program) },
-	drain.KillSwitch: func(d desk) { d.spec(specKill) },
-	drain.ScheduleEnded: func(d desk) { // the drain times out
+var waysToLeave = map[drain.Disruption]func(hostFixture){
+	drain.Reclaimed:  func(d hostFixture) { d.Start(sim.Program) },
+	drain.KillSwitch: func(d hostFixture) { d.spec(specKill) },
+	drain.ScheduleEnded: func(d hostFixture) { // the drain times out
 		d.answer("create Pod/eviction", sim.Answer{Refuse: apierrors.NewTooManyRequests("budget", 0)})
 		d.spec(specClosed + `,"nodeDrainTimeout":"1m"`)
 	},
@@ -58,7 +58,7 @@ var waysToLeave = map[drain.Disruption]func(desk){
 
 func TestJobPod_IsMarkedBeforeItEnds(t *testing.T) {
 	for reason, leave := range waysToLeave {
-		withLent(t, "", func(t *testing.T, d desk) {
+		withLent(t, "", func(t *testing.T, d hostFixture) {
 			pod := d.runJobPod("job")
 			d.w.Intercept(func(r sim.Request) sim.Answer {
 				if r.String() == "patch Pod/status" && !strings.Contains(string(r.Patch), string(pod().UID)) {
@@ -75,7 +75,7 @@ func TestJobPod_IsMarkedBeforeItEnds(t *testing.T) {
 
 // The clean-up stops the kubelet before it can report the end of its pods.
 func TestJobPod_GetsFinalPhaseWithoutKubelet(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		running, done := d.runJobPod("running"), d.runJobPod("done")
 		require.NoError(t, d.w.Child.Status().Patch(t.Context(), done(), client.RawPatch(types.MergePatchType, []byte(`{"status":{"phase":"Succeeded"}}`))))
 		d.Start(sim.Program)
@@ -86,7 +86,7 @@ func TestJobPod_GetsFinalPhaseWithoutKubelet(t *testing.T) {
 }
 
 func TestReclaim_ShortensGracePeriodOfEvictedPod(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		pod := d.runJobPod("job")
 		require.NoError(t, d.w.Child.Delete(t.Context(), pod(), client.GracePeriodSeconds(3600)))
 		d.Start(sim.Program)
@@ -96,7 +96,7 @@ func TestReclaim_ShortensGracePeriodOfEvictedPod(t *testing.T) {
 
 func TestJobPod_ConditionDoesNotDelayOwner(t *testing.T) {
 	for _, answer := range []sim.Answer{{Delay: time.Minute}, {Refuse: apierrors.NewBadRequest("denied")}} {
-		withLent(t, "", func(_ *testing.T, d desk) {
+		withLent(t, "", func(_ *testing.T, d hostFixture) {
 			pod := d.runJobPod("job")
 			d.answer("patch Pod/status", answer)
 			d.Start(sim.Program)
@@ -108,7 +108,7 @@ func TestJobPod_ConditionDoesNotDelayOwner(t *testing.T) {
 }
 
 func TestJobPod_IsMarkedBeforeNodeIsDeleted(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		pod := d.runJobPod("job")
 		d.answer("patch Pod/status", sim.Answer{Delay: 40 * time.Millisecond})
 		d.Start(sim.Program)
@@ -120,7 +120,7 @@ func TestJobPod_IsMarkedBeforeNodeIsDeleted(t *testing.T) {
 func TestVolume_IsUnmountedBeforeNodeIsDeleted(t *testing.T) {
 	for _, leave := range waysToLeave {
 		for phase := range 3 { // of the kubelet's reports
-			withLent(t, "", func(t *testing.T, d desk) {
+			withLent(t, "", func(t *testing.T, d hostFixture) {
 				d.runJobPod("writer", claimedDisk)
 				d.w.Pass(time.Duration(phase) * 3 * time.Second)
 				require.True(t, childcluster.NodeOf(d.Node()).UsesVolumes())
@@ -135,7 +135,7 @@ func TestVolume_IsUnmountedBeforeNodeIsDeleted(t *testing.T) {
 }
 
 func TestVolume_ThatStaysMountedDelaysRemovalFor15Seconds(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.EditNode(func(n *corev1.Node) { n.Status.VolumesInUse = []corev1.UniqueVolumeName{"of-a-daemon"} })
 		d.Start(sim.Program)
 		require.Greater(t, d.w.Await("the Node is gone", 16*time.Second, d.nodeGone), 15*time.Second)
@@ -144,7 +144,7 @@ func TestVolume_ThatStaysMountedDelaysRemovalFor15Seconds(t *testing.T) {
 
 func TestOfficeOutage_DetachesNoVolume(t *testing.T) {
 	specs := map[string]string{"the schedule is open": "", "the schedule closes": specClosed, "kill switch": specKill}
-	eachLent(t, "", specs, func(t *testing.T, d desk, spec string) {
+	eachLent(t, "", specs, func(t *testing.T, d hostFixture, spec string) {
 		plain := d.w.Lent("ws-2")
 		writer, job := d.runJobPod("writer", claimedDisk), d.runJobPod("job")
 		d.Break(sim.NoNetwork)
@@ -172,7 +172,7 @@ func TestOfficeOutage_DetachesNoVolume(t *testing.T) {
 }
 
 func TestSilentHost_ReleasesVolumesWhenKnownToBeOff(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.w.StartController(sim.Flags{AssumeHostOffAfter: 20 * time.Minute})
 		d.w.Lent(d.Name)
 		tainted := func() bool { return childcluster.NodeOf(d.Node()).OutOfService }
@@ -193,7 +193,7 @@ func TestSilentHost_ReleasesVolumesWhenKnownToBeOff(t *testing.T) {
 
 func TestOwnCleanUp_PodsEndWithinFourSeconds(t *testing.T) {
 	for version, nodeGone := range map[string]time.Duration{"v1.34.3": 4 * time.Second, "v1.37.0": 100 * time.Millisecond} {
-		withDesk(t, func(t *testing.T, d desk) {
+		withDesk(t, func(t *testing.T, d hostFixture) {
 			d.w.Lent(d.Name, func(sm *v1alpha1.ScheduledMachine) {
 				sm.Spec.BootstrapSpec.Spec.Raw = fmt.Appendf(nil, `{"version":"%s+k0s.0"}`, version)
 				sm.Spec.InfrastructureSpec.Spec.Raw = []byte(`{"address":"ws-1","customCleanUpCommands":["k0s stop","k0s reset"]}`)
@@ -208,7 +208,7 @@ func TestOwnCleanUp_PodsEndWithinFourSeconds(t *testing.T) {
 
 func TestScheduleEnd_CordonsBeforeGracePeriod(t *testing.T) {
 	for _, late := range []bool{false, true} {
-		withDesk(t, func(_ *testing.T, d desk) {
+		withDesk(t, func(_ *testing.T, d hostFixture) {
 			d.w.StartController(sim.Flags{LateCordon: late})
 			d.w.Lent(d.Name)
 			d.Edit(onlyAtNoon)
@@ -221,7 +221,7 @@ func TestScheduleEnd_CordonsBeforeGracePeriod(t *testing.T) {
 }
 
 func TestVolume_IsUnmountedDespiteRestartOfController(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.runJobPod("writer", claimedDisk)
 		d.Start(sim.Program)
 		d.w.Pass(500 * time.Millisecond)
@@ -232,7 +232,7 @@ func TestVolume_IsUnmountedDespiteRestartOfController(t *testing.T) {
 }
 
 // runWriterAfterBackup lends the machine after a backup, and runs a pod with a volume on it.
-func (d desk) runWriterAfterBackup() (restore func()) {
+func (d hostFixture) runWriterAfterBackup() (restore func()) {
 	d.w.Lent("known")
 	restore = d.w.BackUpManagement()
 	d.w.Lent(d.Name)
@@ -242,7 +242,7 @@ func (d desk) runWriterAfterBackup() (restore func()) {
 
 func TestVolume_IsUnmountedBeforeNodeWithoutMachineIsDeleted(t *testing.T) {
 	for _, requested := range []bool{true, false} {
-		withDesk(t, func(t *testing.T, d desk) {
+		withDesk(t, func(t *testing.T, d hostFixture) {
 			d.w.Allow(sim.RuleRecord, sim.RuleOneEvent) // the backup lacks the ScheduledMachine
 			restore := d.runWriterAfterBackup()
 			restore()
@@ -260,7 +260,7 @@ func TestVolume_IsUnmountedBeforeNodeWithoutMachineIsDeleted(t *testing.T) {
 }
 
 func TestKillSwitch_DuringFailoverMarksJobAndFreesVolume(t *testing.T) {
-	withLent(t, "", func(t *testing.T, d desk) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
 		pod := d.runJobPod("writer", claimedDisk)
 		d.w.KillLeader()
 		d.spec(specKill)
@@ -271,7 +271,7 @@ func TestKillSwitch_DuringFailoverMarksJobAndFreesVolume(t *testing.T) {
 }
 
 func TestVolume_OfPodThatCannotBeDeletedDoesNotDelayOwner(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.runJobPod("writer", claimedDisk)
 		d.forbid("delete Pod")
 		d.Start(sim.Program)
@@ -282,7 +282,7 @@ func TestVolume_OfPodThatCannotBeDeletedDoesNotDelayOwner(t *testing.T) {
 }
 
 func TestNodeWithoutMachine_IsUncordonedIfItGetsOne(t *testing.T) {
-	withLent(t, "", func(_ *testing.T, d desk) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.runJobPod("writer", claimedDisk)
 		d.w.ChildDown()
 		d.w.Pass(12 * time.Second)
@@ -296,7 +296,7 @@ func TestNodeWithoutMachine_IsUncordonedIfItGetsOne(t *testing.T) {
 }
 
 func TestVolume_StaysWithSilentNodeWithoutMachine(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d desk) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		restore := d.runWriterAfterBackup()
 		d.Break(sim.NoNetwork)
 		restore()
@@ -307,7 +307,7 @@ func TestVolume_StaysWithSilentNodeWithoutMachine(t *testing.T) {
 }
 
 func TestReclaim_DeletesSilentNodeWithoutMachineDespiteVolume(t *testing.T) {
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.w.Allow(sim.RuleRecord, sim.RuleOneEvent) // the backup lacks the ScheduledMachine
 		restore := d.runWriterAfterBackup()
 		d.Break(sim.NoNetwork)

@@ -17,7 +17,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
-// story is what happened.
+// story is the simulation's event log.
 type story struct {
 	lines []line
 	// verbose traces all machines.

@@ -31,7 +31,7 @@ func (*month) ClosedFor(at time.Time) time.Duration {
 	return at.Sub(day.Add(nightEnds * time.Hour))
 }
 
-// schedule returns the same for a spec.
+// schedule returns the Schedule that open describes.
 func schedule() v1alpha1.Schedule {
 	return v1alpha1.Schedule{
 		Windows: []v1alpha1.Window{

@@ -37,42 +37,45 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// desk is a host in its world, with the steps that scenarios share. Each wait lasts a minute.
-type desk struct {
+// hostFixture is a simulated host, with the steps that scenarios share. Each wait lasts a minute.
+type hostFixture struct {
 	*sim.Host
 	t *testing.T
 	w *sim.World
 }
+
+// desk is the hostFixture that withDesk provides.
+type desk = hostFixture
 
 // withDesk runs a scenario with the host ws-1, which has no ScheduledMachine yet.
 func withDesk(t *testing.T, scenario func(*testing.T, desk)) {
 	t.Helper()
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
 		enforceRole(t, w)
-		scenario(t, desk{w.Host("ws-1"), t, w})
+		scenario(t, hostFixture{w.Host("ws-1"), t, w})
 	})
 }
 
 // withLent runs a scenario in which ws-1 is lent. spec has JSON members for its ScheduledMachine.
-func withLent(t *testing.T, spec string, scenario func(*testing.T, desk)) {
+func withLent(t *testing.T, spec string, scenario func(*testing.T, hostFixture)) {
 	t.Helper()
-	withDesk(t, func(t *testing.T, d desk) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add(spec).AwaitLent(5 * time.Minute)
 		scenario(t, d)
 	})
 }
 
 // each runs each case like withDesk, in a world of its own.
-func each[Name comparable, Case any](t *testing.T, cases map[Name]Case, scenario func(*testing.T, desk, Name, Case)) {
+func each[Name comparable, Case any](t *testing.T, cases map[Name]Case, scenario func(*testing.T, hostFixture, Name, Case)) {
 	for name, c := range cases {
-		t.Run(fmt.Sprint(name), func(t *testing.T) { withDesk(t, func(t *testing.T, d desk) { scenario(t, d, name, c) }) })
+		t.Run(fmt.Sprint(name), func(t *testing.T) { withDesk(t, func(t *testing.T, d hostFixture) { scenario(t, d, name, c) }) })
 	}
 }
 
 // eachLent runs each case like withLent, in a world of its own.
-func eachLent[Case any](t *testing.T, spec string, cases map[string]Case, scenario func(*testing.T, desk, Case)) {
+func eachLent[Case any](t *testing.T, spec string, cases map[string]Case, scenario func(*testing.T, hostFixture, Case)) {
 	for name, c := range cases {
-		t.Run(name, func(t *testing.T) { withLent(t, spec, func(t *testing.T, d desk) { scenario(t, d, c) }) })
+		t.Run(name, func(t *testing.T) { withLent(t, spec, func(t *testing.T, d hostFixture) { scenario(t, d, c) }) })
 	}
 }
 
@@ -108,38 +111,38 @@ const (
 )
 
 // other returns another host of the world.
-func (d desk) other(name string) desk { return desk{d.w.Host(name), d.t, d.w} }
+func (d hostFixture) other(name string) hostFixture { return hostFixture{d.w.Host(name), d.t, d.w} }
 
 // add creates the ScheduledMachine.
-func (d desk) add(spec string) desk {
+func (d hostFixture) add(spec string) hostFixture {
 	d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.DaysOfWeek = []string{"mon", "tue"} })
 	d.spec(spec)
 	return d
 }
 
 // spec merges JSON members into the spec.
-func (d desk) spec(members string) { d.patch(d.w.Management, d.SM(), `{"spec":{`+members+`}}`) }
+func (d hostFixture) spec(members string) { d.patch(d.w.Management, d.SM(), `{"spec":{`+members+`}}`) }
 
-func (d desk) patch(c client.Client, object client.Object, patch string) {
+func (d hostFixture) patch(c client.Client, object client.Object, patch string) {
 	d.t.Helper()
 	d.Note("administrator: patches %s", patch)
 	require.NoError(d.t, c.Patch(d.t.Context(), object.DeepCopyObject().(client.Object), client.RawPatch(types.MergePatchType, []byte(patch))))
 }
 
 // annotate sets an annotation in the management cluster to a JSON value.
-func (d desk) annotate(object client.Object, key, value string) {
+func (d hostFixture) annotate(object client.Object, key, value string) {
 	d.patch(d.w.Management, object, fmt.Sprintf(`{"metadata":{"annotations":{%q:%s}}}`, key, value))
 }
 
-func (d desk) annotateNode(key, value string) {
+func (d hostFixture) annotateNode(key, value string) {
 	d.EditNode(func(n *corev1.Node) { metav1.SetMetaDataAnnotation(&n.ObjectMeta, key, value) })
 }
 
 // request stores a request like the shell tool. No program runs that would prevent the next join.
-func (d desk) request() { d.annotateNode(reclaim.AnnotationRequested, "true") }
+func (d hostFixture) request() { d.annotateNode(reclaim.AnnotationRequested, "true") }
 
 // reclaim requests a removal, and waits until it is complete.
-func (d desk) reclaim() *v1alpha1.ReclaimStatus {
+func (d hostFixture) reclaim() *v1alpha1.ReclaimStatus {
 	d.t.Helper()
 	d.request()
 	d.w.Await("the Node is gone", time.Second, d.nodeGone)
@@ -147,16 +150,18 @@ func (d desk) reclaim() *v1alpha1.ReclaimStatus {
 	return d.SM().Status.Reclaim
 }
 
-func (d desk) delete() { require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.SM().DeepCopy())) }
+func (d hostFixture) delete() {
+	require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.SM().DeepCopy()))
+}
 
 // register creates a Node with the host's name.
-func (d desk) register(node *corev1.Node) {
+func (d hostFixture) register(node *corev1.Node) {
 	node.ObjectMeta = metav1.ObjectMeta{Name: d.Name, Labels: node.Labels, Annotations: node.Annotations}
 	require.NoError(d.t, d.w.Child.Create(d.t.Context(), node))
 }
 
 // blockEvictions creates a PodDisruptionBudget that allows none.
-func (d desk) blockEvictions() {
+func (d hostFixture) blockEvictions() {
 	require.NoError(d.t, d.w.Child.Create(d.t.Context(), &policyv1.PodDisruptionBudget{
 		ObjectMeta: metav1.ObjectMeta{Namespace: sim.PodNamespace, Name: "budget"},
 		Spec:       policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}},
@@ -164,7 +169,7 @@ func (d desk) blockEvictions() {
 }
 
 // beginDrain ends the schedule, and waits for a drain that is blocked.
-func (d desk) beginDrain() {
+func (d hostFixture) beginDrain() {
 	d.t.Helper()
 	d.blockEvictions()
 	d.spec(specClosed + "," + specNoGrace)
@@ -172,7 +177,7 @@ func (d desk) beginDrain() {
 }
 
 // answer decides what becomes of the controller's requests of one kind, such as "delete Node".
-func (d desk) answer(request string, answer sim.Answer) (stop func()) {
+func (d hostFixture) answer(request string, answer sim.Answer) (stop func()) {
 	return d.w.Intercept(func(r sim.Request) sim.Answer {
 		if r.String() == request {
 			return answer
@@ -181,24 +186,24 @@ func (d desk) answer(request string, answer sim.Answer) (stop func()) {
 	})
 }
 
-func (d desk) forbid(request string) (allow func()) {
+func (d hostFixture) forbid(request string) (allow func()) {
 	return d.answer(request, sim.Answer{Refuse: apierrors.NewForbidden(schema.GroupResource{}, d.Name, errors.New("denied by a policy"))})
 }
 
-func (d desk) nodeGone() bool { return d.Node() == nil }
+func (d hostFixture) nodeGone() bool { return d.Node() == nil }
 
-func (d desk) machineDeleted() bool {
+func (d hostFixture) machineDeleted() bool {
 	return d.Machine() == nil || d.Machine().GetDeletionTimestamp() != nil
 }
 
-func (d desk) await(what string, holds func() bool) {
+func (d hostFixture) await(what string, holds func() bool) {
 	d.t.Helper()
 	d.w.Await(what, time.Minute, holds)
 }
 
 // awaitCondition waits for "Type=Status/Reason" with a message that contains the text. "Type=/"
 // means that there is no such condition.
-func (d desk) awaitCondition(want, text string) {
+func (d hostFixture) awaitCondition(want, text string) {
 	d.t.Helper()
 	kind, _, _ := strings.Cut(want, "=")
 	d.await(fmt.Sprintf("%s has %s %q", d.Name, want, text), func() bool {
@@ -209,7 +214,7 @@ func (d desk) awaitCondition(want, text string) {
 
 // awaitOut waits for a phase, and until nothing of the machine is left. The phase of a
 // ScheduledMachine that is gone is "".
-func (d desk) awaitOut(phase v1alpha1.Phase) {
+func (d hostFixture) awaitOut(phase v1alpha1.Phase) {
 	d.t.Helper()
 	d.AwaitPhase(phase, time.Minute)
 	d.await("Machine, Node, pods, ConfigMap and k0s are gone", func() bool {
@@ -218,12 +223,12 @@ func (d desk) awaitOut(phase v1alpha1.Phase) {
 	})
 }
 
-func (d desk) staysOut() {
+func (d hostFixture) staysOut() {
 	d.t.Helper()
 	d.w.Always(d.Name+" has no Machine", 10*time.Minute, func() bool { return d.Machine() == nil })
 }
 
-func (d desk) staysIn() {
+func (d hostFixture) staysIn() {
 	d.t.Helper()
 	d.w.Always(d.Name+" keeps its Machine, Node and pods", 4*time.Minute, func() bool {
 		return !d.machineDeleted() && !d.nodeGone() && !d.Node().Spec.Unschedulable && d.Containers() == d.Capacity
@@ -231,7 +236,7 @@ func (d desk) staysIn() {
 }
 
 // requireEvents checks how many events have each of the reasons.
-func (d desk) requireEvents(count int, reasons ...string) {
+func (d hostFixture) requireEvents(count int, reasons ...string) {
 	d.t.Helper()
 	d.w.Pass(time.Second)
 	for _, reason := range reasons {
