@@ -5,10 +5,10 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // Schedule defines when a machine is in its cluster: by days and hours, by several windows of them,
 // by a cron expression, or by a reference to a schedule provider (apiVersion, kind and name).
 // +kubebuilder:validation:XValidation:rule="has(self.apiVersion) == has(self.kind) && has(self.kind) == has(self.name)",message="spec.schedule: a reference needs apiVersion, kind and name, for example apiVersion: spotschedules.5spot.finos.org/v1alpha1, kind: TimeBasedSpotSchedule, name: office-hours"
-// +kubebuilder:validation:XValidation:rule="!has(self.name) || (!has(self.cron) && (!has(self.windows) || size(self.windows) == 0) && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: a reference (apiVersion, kind, name) excludes daysOfWeek, hoursOfDay, windows and cron; keep one form"
-// +kubebuilder:validation:XValidation:rule="!has(self.kind) || !(self.kind in ['TimeBasedSpotSchedule', 'CapitalMarketsSchedule']) || !has(self.timezone) || self.timezone == 'UTC'",message="spec.schedule.timezone: the time zone of the referenced schedule counts; set it there, and remove it here"
-// +kubebuilder:validation:XValidation:rule="!has(self.cron) || ((!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: cron excludes daysOfWeek and hoursOfDay; keep one form, for example cron: '* 9-17 * * 1-5'"
-// +kubebuilder:validation:XValidation:rule="!has(self.windows) || size(self.windows) == 0 || (!has(self.cron) && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay; move the days and hours into a window, for example windows: [{daysOfWeek: [mon-fri], hoursOfDay: ['19-6']}]"
+// +kubebuilder:validation:XValidation:rule="!has(self.name) || (!has(self.cron) && (!has(self.windows) || size(self.windows) == 0) && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: a reference (apiVersion, kind, name) cannot be combined with daysOfWeek, hoursOfDay, windows or cron; keep one form"
+// +kubebuilder:validation:XValidation:rule="!has(self.kind) || !(self.kind in ['TimeBasedSpotSchedule', 'CapitalMarketsSchedule']) || !has(self.timezone) || self.timezone == 'UTC'",message="spec.schedule.timezone: cannot be set with a schedule reference; set the time zone in the referenced schedule"
+// +kubebuilder:validation:XValidation:rule="!has(self.cron) || ((!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: cron cannot be combined with daysOfWeek or hoursOfDay; keep one form, for example cron: '* 9-17 * * 1-5'"
+// +kubebuilder:validation:XValidation:rule="!has(self.windows) || size(self.windows) == 0 || (!has(self.cron) && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: windows cannot be combined with cron, daysOfWeek or hoursOfDay; move the days and hours into a window, for example windows: [{daysOfWeek: [mon-fri], hoursOfDay: ['19-6']}]"
 // +kubebuilder:validation:XValidation:rule="has(self.name) || has(self.cron) || (has(self.windows) && size(self.windows) > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay) && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)",message="spec.schedule: give daysOfWeek and hoursOfDay, for example daysOfWeek: [mon-fri], hoursOfDay: ['9-17'], or windows, or cron, or a reference"
 type Schedule struct {
 	// apiVersion is the API version of the schedule provider, for example
@@ -23,14 +23,14 @@ type Schedule struct {
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Z][A-Za-z0-9]*$')",message="spec.schedule.kind: CamelCase, for example TimeBasedSpotSchedule"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Z][A-Za-z0-9]*$')",message="spec.schedule.kind: must be CamelCase, for example TimeBasedSpotSchedule"
 	Kind string `json:"kind,omitempty"`
 
 	// name is the name of the schedule provider, in the namespace of the ScheduledMachine.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')",message="spec.schedule.name: the name of an object, for example office-hours"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')",message="spec.schedule.name: must be a valid object name, for example office-hours"
 	Name string `json:"name,omitempty"`
 
 	// daysOfWeek lists the days on which the schedule is open. An item is a day (mon), a range
@@ -60,8 +60,8 @@ type Schedule struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=100
 	// +kubebuilder:validation:items:MaxLength=21
-	// +kubebuilder:validation:items:XValidation:rule="(self + '/').matches('^((20[0-9]{2}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?/){1,2}$')",message="spec.schedule.except: a date that exists, or the first and the last of several, for example 2026-12-24 or 2026-12-24/2027-01-02"
-	// +kubebuilder:validation:items:XValidation:rule="size(self) < 21 || self.substring(0, 10) <= self.substring(11)",message="spec.schedule.except: the first date of a range is the earlier one, for example 2026-12-24/2027-01-02"
+	// +kubebuilder:validation:items:XValidation:rule="(self + '/').matches('^((20[0-9]{2}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?/){1,2}$')",message="spec.schedule.except: must be a valid date or date range, for example 2026-12-24 or 2026-12-24/2027-01-02"
+	// +kubebuilder:validation:items:XValidation:rule="size(self) < 21 || self.substring(0, 10) <= self.substring(11)",message="spec.schedule.except: a range must begin with the earlier date, for example 2026-12-24/2027-01-02"
 	// +listType=set
 	Except []string `json:"except,omitempty"`
 
@@ -79,7 +79,7 @@ type Schedule struct {
 	// matches. This field cannot be combined with daysOfWeek, hoursOfDay or windows.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[ \\\\t]*[0-9A-Za-z*,/?-]+([ \\\\t]+[0-9A-Za-z*,/?-]+){4}[ \\\\t]*$')",message="spec.schedule.cron: five fields, minute, hour, day of month, month and day of week, for example '* 9-17 * * 1-5'"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[ \\\\t]*[0-9A-Za-z*,/?-]+([ \\\\t]+[0-9A-Za-z*,/?-]+){4}[ \\\\t]*$')",message="spec.schedule.cron: must have five fields (minute, hour, day of month, month and day of week), for example '* 9-17 * * 1-5'"
 	Cron string `json:"cron,omitempty"`
 
 	// timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. For a
@@ -115,13 +115,13 @@ type Window struct {
 // DaysOfWeek is a list of days (mon) and ranges of days (mon-fri, fri-mon).
 // +kubebuilder:validation:MaxItems=7
 // +kubebuilder:validation:items:MaxLength=64
-// +kubebuilder:validation:items:XValidation:rule="self.lowerAscii().matches('^ *(mon|tue|wed|thu|fri|sat|sun)( *- *(mon|tue|wed|thu|fri|sat|sun))?( *, *(mon|tue|wed|thu|fri|sat|sun)( *- *(mon|tue|wed|thu|fri|sat|sun))?)* *$')",message="daysOfWeek: days and ranges of days, for example mon-fri or sat,sun"
+// +kubebuilder:validation:items:XValidation:rule="self.lowerAscii().matches('^ *(mon|tue|wed|thu|fri|sat|sun)( *- *(mon|tue|wed|thu|fri|sat|sun))?( *, *(mon|tue|wed|thu|fri|sat|sun)( *- *(mon|tue|wed|thu|fri|sat|sun))?)* *$')",message="daysOfWeek: must be days or ranges of days, for example mon-fri or sat,sun"
 type DaysOfWeek []string
 
 // HoursOfDay is a list of hours (9) and inclusive ranges of hours (9-17, 22-6).
 // +kubebuilder:validation:MaxItems=24
 // +kubebuilder:validation:items:MaxLength=96
-// +kubebuilder:validation:items:XValidation:rule="self.matches('^ *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?( *, *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?)* *$')",message="hoursOfDay: hours 0 to 23 and ranges, for example 9-17 or 22-6"
+// +kubebuilder:validation:items:XValidation:rule="self.matches('^ *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?( *, *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?)* *$')",message="hoursOfDay: must be hours from 0 to 23 or ranges of hours, for example 9-17 or 22-6"
 type HoursOfDay []string
 
 // SpotScheduleStatus is the last known state of the schedule provider. While the provider cannot be

@@ -13,7 +13,7 @@ type ObjectTemplate struct {
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Z][A-Za-z0-9]*$')",message="kind: CamelCase, for example K0sWorkerConfig"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Z][A-Za-z0-9]*$')",message="kind: must be CamelCase, for example K0sWorkerConfig"
 	Kind string `json:"kind"`
 	// metadata sets labels and annotations on the object. A change applies to the next Machine.
 	// +optional
@@ -48,13 +48,13 @@ type MachineTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	// +kubebuilder:validation:XValidation:rule="self.all(k, (!k.matches('^([A-Za-z0-9-]+\\\\.)*cluster\\\\.x-k8s\\\\.io') || k.startsWith('node.cluster.x-k8s.io/')) && k != '5spot.finos.org/scheduled-machine')",message="spec.machineTemplate.labels: keys of cluster.x-k8s.io and 5spot.finos.org/scheduled-machine are set by CAPI and the controller; use a key of your own, for example example.org/team, or node.cluster.x-k8s.io/team to have CAPI put it on the Node"
-	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && size(self[k]) <= 63)",message="spec.machineTemplate.labels: a key is an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.'; a value is at most 63 of these, for example example.org/team: a"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && size(self[k]) <= 63)",message="spec.machineTemplate.labels: a key must be an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.'; a value must be at most 63 such characters, for example example.org/team: a"
 	Labels map[string]string `json:"labels,omitempty"`
 	// annotations are the annotations to set on the Machine.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.matches('^([A-Za-z0-9-]+\\\\.)*cluster\\\\.x-k8s\\\\.io') && k != '5spot.finos.org/scheduled-machine-uid')",message="spec.machineTemplate.annotations: keys of cluster.x-k8s.io and 5spot.finos.org/scheduled-machine-uid are set by CAPI and the controller; use a key of your own, for example example.org/team"
-	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?([.][A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="spec.machineTemplate.annotations: a key is an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.', for example example.org/team"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?([.][A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="spec.machineTemplate.annotations: a key must be an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.', for example example.org/team"
 	Annotations map[string]string `json:"annotations,omitempty"`
 	// version is the Kubernetes version of the Machine. Bootstrap providers such as kubeadm need it.
 	// +optional
@@ -69,13 +69,13 @@ type SecretKeyReference struct {
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",message="spec.kubeconfigSecretRef.name: the name of a Secret in the same namespace, for example team-a-limited"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",message="spec.kubeconfigSecretRef.name: must be the name of a Secret in the same namespace, for example team-a-limited"
 	Name string `json:"name"`
 	// key is the key in the Secret's data. Default: value.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9._-]+$')",message="spec.kubeconfigSecretRef.key: letters, digits, '-', '_' and '.', for example value"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9._-]+$')",message="spec.kubeconfigSecretRef.key: must consist of letters, digits, '-', '_' and '.', for example value"
 	Key string `json:"key,omitempty"`
 }
 

@@ -86,31 +86,31 @@ func (s server) acceptsGoodValues(t *testing.T) {
 
 func (s server) refusesBadValues(t *testing.T) {
 	const (
-		days     = "daysOfWeek: days and ranges of days, for example mon-fri or sat,sun"
-		hours    = "hoursOfDay: hours 0 to 23 and ranges, for example 9-17 or 22-6"
-		cron     = "spec.schedule.cron: five fields, minute, hour, day of month, month and day of week, for example '* 9-17 * * 1-5'"
+		days     = "daysOfWeek: must be days or ranges of days, for example mon-fri or sat,sun"
+		hours    = "hoursOfDay: must be hours from 0 to 23 or ranges of hours, for example 9-17 or 22-6"
+		cron     = "spec.schedule.cron: must have five fields (minute, hour, day of month, month and day of week), for example '* 9-17 * * 1-5'"
 		noWindow = "spec.schedule: give daysOfWeek and hoursOfDay, for example daysOfWeek: [mon-fri], hoursOfDay: ['9-17'], or windows, or cron"
-		twoForms = "spec.schedule: cron excludes daysOfWeek and hoursOfDay"
-		windows  = "spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay; move the days and hours into a window, for example windows: [{"
-		date     = "spec.schedule.except: a date that exists, or the first and the last of several, for example 2026-12-24 or 2026-12-24/2027-01-02"
-		order    = "spec.schedule.except: the first date of a range is the earlier one, for example 2026-12-24/2027-01-02"
-		timeout  = "a timeout is a whole number with unit s, m or h, at most 24h, for example 5m"
+		twoForms = "spec.schedule: cron cannot be combined with daysOfWeek or hoursOfDay"
+		windows  = "spec.schedule: windows cannot be combined with cron, daysOfWeek or hoursOfDay; move the days and hours into a window, for example windows: [{"
+		date     = "spec.schedule.except: must be a valid date or date range, for example 2026-12-24 or 2026-12-24/2027-01-02"
+		order    = "spec.schedule.except: a range must begin with the earlier date, for example 2026-12-24/2027-01-02"
+		timeout  = "a timeout must be a whole number with unit s, m or h, at most 24h, for example 5m"
 		group    = "for example infrastructure.cluster.x-k8s.io/v1beta1"
 		reserved = "spec.nodeTaints.key: the prefixes 5spot.finos.org/, kubernetes.io/, node.kubernetes.io/ and node-role.kubernetes.io/ are reserved; use your own, for example workload"
-		mac      = "spec.wakeOnLAN.macAddress: the address of one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c"
-		target   = "spec.wakeOnLAN.address: the IPv4 broadcast address of the host's subnet"
-		taintKey = "spec.nodeTaints.key: an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.', for example example.org/workload"
+		mac      = "spec.wakeOnLAN.macAddress: must be the address of one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c"
+		target   = "spec.wakeOnLAN.address: must be the IPv4 broadcast address of the host's subnet"
+		taintKey = "spec.nodeTaints.key: must be an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.', for example example.org/workload"
 		argument = "spec.killIfCommands: an entry with '/' or a space is searched for in every process's arguments and needs at least 3 characters, for example /opt/idea/"
-		oneLine  = "spec.killIfCommands: an entry is one line without NUL, for example java"
+		oneLine  = "spec.killIfCommands: an entry must be one line without NUL, for example java"
 		labels   = "use a key of your own, for example example.org/team, or node.cluster.x-k8s.io/team to have CAPI put it on the Node"
-		syntax   = "a value is at most 63 of these, for example example.org/team: a"
+		syntax   = "a value must be at most 63 such characters, for example example.org/team: a"
 		notes    = "spec.machineTemplate.annotations: keys of cluster.x-k8s.io and 5spot.finos.org/scheduled-machine-uid are set by CAPI and the controller; use a key of your own, for example example.org/team"
 	)
 	for _, tt := range []struct {
 		change
 		at, says string
 	}{
-		{change{"metadata.name", strings.Repeat("w", 64)}, "", "metadata.name: at most 63 characters, because the Machine and its Node carry the same name, for example ws-1"},
+		{change{"metadata.name", strings.Repeat("w", 64)}, "", "metadata.name: must be at most 63 characters, because the Machine and its Node carry the same name, for example ws-1"},
 		{change{"spec", ""}, "spec", "Required value"},
 		{change{"spec.schedule", ""}, "spec.schedule", "Required value"},
 		{change{"spec.clusterName", ""}, "spec.clusterName", "Required value"},
@@ -180,7 +180,7 @@ func (s server) refusesBadValues(t *testing.T) {
 		{change{"spec.bootstrapSpec.apiVersion", "v1"}, "spec.bootstrapSpec.apiVersion", group},
 		{change{"spec.bootstrapSpec.apiVersion", "rbac.authorization.k8s.io/v1"}, "spec.bootstrapSpec.apiVersion", group},
 		{change{"spec.infrastructureSpec.apiVersion", "infrastructure.cluster.x-k8s.io.example.org/v1"}, "spec.infrastructureSpec.apiVersion", group},
-		{change{"spec.infrastructureSpec.kind", "remotemachine"}, "spec.infrastructureSpec.kind", "kind: CamelCase, for example K0sWorkerConfig"},
+		{change{"spec.infrastructureSpec.kind", "remotemachine"}, "spec.infrastructureSpec.kind", "kind: must be CamelCase, for example K0sWorkerConfig"},
 		{change{"spec.infrastructureSpec.spec", "text"}, "spec.infrastructureSpec.spec", "must be of type object"},
 		{change{"spec.machineTemplate.labels", "{5spot.finos.org/scheduled-machine: other}"}, "spec.machineTemplate.labels", labels},
 		{change{"spec.machineTemplate.labels", "{cluster.x-k8s.io/cluster-name: other}"}, "spec.machineTemplate.labels", labels},
@@ -195,7 +195,7 @@ func (s server) refusesBadValues(t *testing.T) {
 		{change{"spec.priority", "256"}, "spec.priority", "less than or equal to 255"},
 		{change{"spec.schedule", "{name: nights}"}, "spec.schedule", "a reference needs apiVersion, kind and name"},
 		{change{"spec.schedule", "{" + reference + ", cron: '* * * * *'}"}, "spec.schedule", "keep one form"},
-		{change{"spec.schedule", "{" + reference + ", timezone: Asia/Tokyo}"}, "spec.schedule", "set it there"},
+		{change{"spec.schedule", "{" + reference + ", timezone: Asia/Tokyo}"}, "spec.schedule", "cannot be set with a schedule reference"},
 		{change{"spec.schedule", "{apiVersion: v1, kind: Secret, name: a}"}, "spec.schedule.apiVersion", "the group must be"},
 		{change{"spec.schedule.except", "['2026-12-24T12:00:00Z']"}, "spec.schedule.except[0]", date},
 		{change{"spec.schedule.openUntil", "'2026-12-24t18:00:00z'"}, "spec.schedule.openUntil", "should match"}, // Go cannot decode it
@@ -236,7 +236,7 @@ func (s server) refusesBadValues(t *testing.T) {
 			require.ErrorContains(t, err, tt.at+": ")
 		})
 	}
-	require.ErrorContains(t, s.dryRun(t, change{"spec.afterReclaim", "Hold"}, change{"spec.returnAfter", "1h"}), "spec.returnAfter: only counts with afterReclaim: Return; set spec.afterReclaim to Return")
+	require.ErrorContains(t, s.dryRun(t, change{"spec.afterReclaim", "Hold"}, change{"spec.returnAfter", "1h"}), "spec.returnAfter: requires afterReclaim: Return; set spec.afterReclaim to Return")
 }
 
 func (s server) refusesAnotherCluster(t *testing.T) {

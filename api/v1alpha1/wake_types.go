@@ -36,14 +36,14 @@ type WakeOnLAN struct {
 	// macAddress is the MAC address of the host's wired network card, for example 3c:52:82:0a:1b:2c.
 	// +required
 	// +kubebuilder:validation:MaxLength=17
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9A-Fa-f][02468ACEace]([:-][0-9A-Fa-f]{2}){5}$') && !self.matches('^[0:-]*$')",message="spec.wakeOnLAN.macAddress: the address of one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9A-Fa-f][02468ACEace]([:-][0-9A-Fa-f]{2}){5}$') && !self.matches('^[0:-]*$')",message="spec.wakeOnLAN.macAddress: must be the address of one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c"
 	MACAddress string `json:"macAddress"`
 	// address is the IPv4 address to send the packet to: the broadcast address of the host's subnet,
 	// or a relay. Link-local and multicast addresses and 255.255.255.255 are refused, because no router
 	// forwards them.
 	// +required
 	// +kubebuilder:validation:MaxLength=15
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$') && !self.startsWith('169.254.')",message="spec.wakeOnLAN.address: the IPv4 broadcast address of the host's subnet, or a relay, for example 192.0.2.255; not link-local, multicast or 255.255.255.255"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$') && !self.startsWith('169.254.')",message="spec.wakeOnLAN.address: must be the IPv4 broadcast address of the host's subnet, or a relay, for example 192.0.2.255; not link-local, multicast or 255.255.255.255"
 	Address string `json:"address"`
 	// port is the UDP port, 7 or 9. Default: 9.
 	// +optional

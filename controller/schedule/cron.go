@@ -23,7 +23,7 @@ func parseCron(text string) (calendar, error) {
 func parseCronFields(fields []string) (set calendar, err error) {
 	switch {
 	case len(fields) > 0 && strings.ContainsAny(fields[0], "@="):
-		return set, errors.New("descriptors and time zones do not belong here; the zone is spec.schedule.timezone")
+		return set, errors.New("descriptors and time zones are not supported; set the zone in spec.schedule.timezone")
 	case len(fields) != 5:
 		return set, fmt.Errorf("expected exactly 5 fields, found %d", len(fields))
 	}

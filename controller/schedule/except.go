@@ -17,7 +17,7 @@ func parseExcept(entries []string) ([]dates, error) {
 	for i, entry := range entries {
 		var ok bool
 		if except[i], ok = parseDates(entry); !ok {
-			return nil, fmt.Errorf("spec.schedule.except[%d]: %q is not a date that exists, or the first and the last of several; "+
+			return nil, fmt.Errorf("spec.schedule.except[%d]: %q is not a valid date or date range; "+
 				"for example 2026-12-24 or 2026-12-24/2027-01-02", i, entry)
 		}
 	}

@@ -70,10 +70,10 @@ func checkForm(spec v1alpha1.Schedule) error {
 	pair := len(spec.DaysOfWeek) > 0 || len(spec.HoursOfDay) > 0
 	switch {
 	case len(spec.Windows) > 0 && pair, len(spec.Windows) > 0 && spec.Cron != "":
-		return errors.New("spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay; " +
+		return errors.New("spec.schedule: windows cannot be combined with cron, daysOfWeek or hoursOfDay; " +
 			"move the days and hours into a window, for example windows: [{daysOfWeek: [mon-fri], hoursOfDay: ['19-6']}]")
 	case spec.Cron != "" && pair:
-		return errors.New("spec.schedule: cron excludes daysOfWeek and hoursOfDay; " +
+		return errors.New("spec.schedule: cron cannot be combined with daysOfWeek or hoursOfDay; " +
 			"keep one form, for example cron: '* 9-17 * * 1-5'")
 	}
 	return nil

@@ -39,7 +39,7 @@ func TestParse_NamesFieldAndExampleInErrors(t *testing.T) {
 		spec.Windows = nightsAndWeekends("UTC").Windows
 		return spec
 	}
-	const noDate = " is not a date that exists, or the first and the last of several; for example 2026-12-24 or 2026-12-24/2027-01-02"
+	const noDate = " is not a valid date or date range; for example 2026-12-24 or 2026-12-24/2027-01-02"
 	for name, tt := range map[string]struct {
 		spec    v1alpha1.Schedule
 		message string
@@ -47,7 +47,7 @@ func TestParse_NamesFieldAndExampleInErrors(t *testing.T) {
 		"nothing":              {v1alpha1.Schedule{}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
 		"days alone":           {v1alpha1.Schedule{DaysOfWeek: days}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
 		"hours alone":          {v1alpha1.Schedule{HoursOfDay: hours}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
-		"both forms":           {v1alpha1.Schedule{HoursOfDay: hours, Cron: "* * * * *"}, "spec.schedule: cron excludes daysOfWeek and hoursOfDay; keep one form, for example"},
+		"both forms":           {v1alpha1.Schedule{HoursOfDay: hours, Cron: "* * * * *"}, "spec.schedule: cron cannot be combined with daysOfWeek or hoursOfDay; keep one form, for example"},
 		"unknown day":          {v1alpha1.Schedule{DaysOfWeek: []string{"mon", "tue,funday"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[1]: "funday" is not a day or a range of days; days are mon,`},
 		"long day name":        {v1alpha1.Schedule{DaysOfWeek: []string{"monday"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[0]: "monday" is not a day`},
 		"open range":           {v1alpha1.Schedule{DaysOfWeek: []string{"mon-"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[0]: "mon-" is not a day`},
@@ -60,8 +60,8 @@ func TestParse_NamesFieldAndExampleInErrors(t *testing.T) {
 		"day of a window":      {second("funday", "0-23"), `spec.schedule.windows[1].daysOfWeek[0]: "funday" is not a day`},
 		"hour of a window":     {second("sat", "24"), `spec.schedule.windows[1].hoursOfDay[0]: "24" is not an hour`},
 		"window without hours": {v1alpha1.Schedule{Windows: []v1alpha1.Window{{DaysOfWeek: days}}}, "spec.schedule.windows[0]: give daysOfWeek and hoursOfDay, for example"},
-		"windows and a pair":   {twoForms(window("UTC", "mon", "9")), "spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay; move"},
-		"windows and cron":     {twoForms(crontab("UTC", "* * * * *")), "spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay; move"},
+		"windows and a pair":   {twoForms(window("UTC", "mon", "9")), "spec.schedule: windows cannot be combined with cron, daysOfWeek or hoursOfDay; move"},
+		"windows and cron":     {twoForms(crontab("UTC", "* * * * *")), "spec.schedule: windows cannot be combined with cron, daysOfWeek or hoursOfDay; move"},
 		"30 February":          {nightsAndWeekends("UTC", "2026-06-01", "2026-02-30"), `spec.schedule.except[1]: "2026-02-30"` + noDate},
 		"29 February 2026":     {nightsAndWeekends("UTC", "2026-02-28/2026-02-29"), `spec.schedule.except[0]: "2026-02-28/2026-02-29"` + noDate},
 		"dates backwards":      {nightsAndWeekends("UTC", "2027-01-02/2026-12-24"), noDate},
@@ -76,10 +76,10 @@ func TestParse_NamesFieldAndExampleInErrors(t *testing.T) {
 		"cron empty list":      {v1alpha1.Schedule{Cron: ", * * * *"}, `"," is not a list of numbers and ranges`},
 		"cron empty element":   {v1alpha1.Schedule{Cron: "* 9,,17 * * *"}, `"9,,17" is not a list of numbers and ranges`},
 		"cron star in a range": {v1alpha1.Schedule{Cron: "* *-5 * * *"}, `"*-5" is not a list of numbers and ranges`},
-		"descriptor":           {v1alpha1.Schedule{Cron: "@hourly"}, "descriptors and time zones do not belong here; the zone is spec.schedule.timezone"},
-		"interval":             {v1alpha1.Schedule{Cron: " @every 1h"}, "descriptors and time zones do not belong here"},
-		"zone in cron":         {v1alpha1.Schedule{Cron: "CRON_TZ=UTC * * * * *"}, "descriptors and time zones do not belong here"},
-		"short zone in cron":   {v1alpha1.Schedule{Cron: "TZ=UTC"}, "descriptors and time zones do not belong here"},
+		"descriptor":           {v1alpha1.Schedule{Cron: "@hourly"}, "descriptors and time zones are not supported; set the zone in spec.schedule.timezone"},
+		"interval":             {v1alpha1.Schedule{Cron: " @every 1h"}, "descriptors and time zones are not supported"},
+		"zone in cron":         {v1alpha1.Schedule{Cron: "CRON_TZ=UTC * * * * *"}, "descriptors and time zones are not supported"},
+		"short zone in cron":   {v1alpha1.Schedule{Cron: "TZ=UTC"}, "descriptors and time zones are not supported"},
 		"unknown zone":         {v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: hours, Timezone: "Mars/Base"}, `spec.schedule.timezone: "Mars/Base" is not an IANA time zone; give its name, for example Europe/Berlin or UTC`},
 		"the host's zone":      {v1alpha1.Schedule{Cron: "* * * * *", Timezone: "Local"}, `spec.schedule.timezone: "Local" is not an IANA`},
 		"the host's zone file": {v1alpha1.Schedule{Cron: "* * * * *", Timezone: "localtime"}, `spec.schedule.timezone: "localtime" is not an IANA`},

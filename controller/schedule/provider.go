@@ -53,7 +53,7 @@ func (s Schedule) WithSessions(spec Sessions) (_ Schedule, err error) {
 		return s, nil
 	}
 	if len(spec.Sessions) > maxSessions {
-		return Schedule{}, fmt.Errorf("spec.sessions: give at most %d", maxSessions)
+		return Schedule{}, fmt.Errorf("spec.sessions: must have at most %d items", maxSessions)
 	}
 	if err := s.addSession("spec", spec.Window); err != nil {
 		return Schedule{}, err
@@ -90,7 +90,7 @@ func (s *Schedule) addSession(field string, session v1alpha1.Window) error {
 func (s *Schedule) closeAt(field, date string, hour int) error {
 	day, err := parseDate(date)
 	if err != nil {
-		return fmt.Errorf("%s: %q is not a date that exists, for example 2026-12-24", field, date)
+		return fmt.Errorf("%s: %q is not a valid date, for example 2026-12-24", field, date)
 	}
 	at := day.Add(time.Duration(max(hour, 0)) * time.Hour)
 	if other, listed := s.closes[day.Unix()]; !listed || at.Before(other) {

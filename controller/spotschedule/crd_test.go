@@ -62,7 +62,7 @@ func TestCRDs_OnAPIServer(t *testing.T) {
 			agree(capitalMarkets, "holidays: ['"+date+"']", valid)
 			agree(capitalMarkets, "earlyCloses: [{date: '"+date+"', closeHour: 12}]", valid)
 		}
-		require.ErrorContains(t, c.Create(t.Context(), provider(t, timeBased, typo)), "hours 0 to 23 and ranges, for example 9-17")
+		require.ErrorContains(t, c.Create(t.Context(), provider(t, timeBased, typo)), "must be hours from 0 to 23 or ranges of hours, for example 9-17")
 	})
 
 	t.Run("a typo that was stored earlier does not prevent other changes", func(t *testing.T) {

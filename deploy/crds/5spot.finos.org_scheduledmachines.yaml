@@ -110,7 +110,7 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'kind: CamelCase, for example K0sWorkerConfig'
+                    - message: 'kind: must be CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   metadata:
                     description: metadata sets labels and annotations on the object.
@@ -161,8 +161,9 @@ spec:
                 minLength: 1
                 type: string
                 x-kubernetes-validations:
-                - message: 'spec.clusterName: letters, digits, ''-'', ''.'' and ''_'',
-                    starting with a letter or digit, for example team-a'
+                - message: 'spec.clusterName: must consist of letters, digits, ''-'',
+                    ''.'' and ''_'', starting with a letter or digit, for example
+                    team-a'
                   rule: self.matches('^[A-Za-z0-9][A-Za-z0-9._-]*$')
                 - message: 'spec.clusterName: cannot be changed, because the machine
                     would be left behind in the old cluster; create another ScheduledMachine'
@@ -181,8 +182,8 @@ spec:
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
-                - message: a timeout is a whole number with unit s, m or h, at most
-                    24h, for example 5m
+                - message: a timeout must be a whole number with unit s, m or h, at
+                    most 24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               hostIsolation:
                 description: |-
@@ -241,7 +242,7 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'kind: CamelCase, for example K0sWorkerConfig'
+                    - message: 'kind: must be CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   metadata:
                     description: metadata sets labels and annotations on the object.
@@ -326,8 +327,8 @@ spec:
                   minLength: 1
                   type: string
                   x-kubernetes-validations:
-                  - message: 'spec.killIfCommands: an entry is one line without NUL,
-                      for example java'
+                  - message: 'spec.killIfCommands: an entry must be one line without
+                      NUL, for example java'
                     rule: '!self.contains(''\n'') && !self.contains(''\u0000'')'
                   - message: 'spec.killIfCommands: an entry with ''/'' or a space
                       is searched for in every process''s arguments and needs at least
@@ -355,8 +356,8 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.kubeconfigSecretRef.key: letters, digits, ''-'',
-                        ''_'' and ''.'', for example value'
+                    - message: 'spec.kubeconfigSecretRef.key: must consist of letters,
+                        digits, ''-'', ''_'' and ''.'', for example value'
                       rule: self.matches('^[A-Za-z0-9._-]+$')
                   name:
                     description: name is the name of the Secret.
@@ -364,8 +365,8 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.kubeconfigSecretRef.name: the name of a Secret
-                        in the same namespace, for example team-a-limited'
+                    - message: 'spec.kubeconfigSecretRef.name: must be the name of
+                        a Secret in the same namespace, for example team-a-limited'
                       rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                 required:
                 - name
@@ -393,9 +394,9 @@ spec:
                         and the controller; use a key of your own, for example example.org/team'
                       rule: self.all(k, !k.matches('^([A-Za-z0-9-]+\\.)*cluster\\.x-k8s\\.io')
                         && k != '5spot.finos.org/scheduled-machine-uid')
-                    - message: 'spec.machineTemplate.annotations: a key is an optional
-                        DNS prefix and ''/'', then at most 63 letters, digits, ''-'',
-                        ''_'' and ''.'', for example example.org/team'
+                    - message: 'spec.machineTemplate.annotations: a key must be an
+                        optional DNS prefix and ''/'', then at most 63 letters, digits,
+                        ''-'', ''_'' and ''.'', for example example.org/team'
                       rule: self.all(k, k.matches('^([A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?([.][A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                   labels:
                     additionalProperties:
@@ -412,10 +413,10 @@ spec:
                         or node.cluster.x-k8s.io/team to have CAPI put it on the Node'
                       rule: self.all(k, (!k.matches('^([A-Za-z0-9-]+\\.)*cluster\\.x-k8s\\.io')
                         || k.startsWith('node.cluster.x-k8s.io/')) && k != '5spot.finos.org/scheduled-machine')
-                    - message: 'spec.machineTemplate.labels: a key is an optional
+                    - message: 'spec.machineTemplate.labels: a key must be an optional
                         DNS prefix and ''/'', then at most 63 letters, digits, ''-'',
-                        ''_'' and ''.''; a value is at most 63 of these, for example
-                        example.org/team: a'
+                        ''_'' and ''.''; a value must be at most 63 such characters,
+                        for example example.org/team: a'
                       rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                         && size(self[k]) <= 63)
                   version:
@@ -434,8 +435,8 @@ spec:
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
-                - message: 'spec.memoryReserve: a size with unit Mi or Gi, or a percentage
-                    below 100, for example 8Gi or 25%'
+                - message: 'spec.memoryReserve: must be a size with unit Mi or Gi,
+                    or a percentage below 100, for example 8Gi or 25%'
                   rule: self.matches('^(0|[0-9]{1,2}%|[0-9]{1,6}([.][0-9]{1,3})?[MG]i?)$')
               nodeDrainTimeout:
                 default: 5m
@@ -447,8 +448,8 @@ spec:
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
-                - message: a timeout is a whole number with unit s, m or h, at most
-                    24h, for example 5m
+                - message: a timeout must be a whole number with unit s, m or h, at
+                    most 24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               nodeTaints:
                 description: |-
@@ -472,9 +473,9 @@ spec:
                       minLength: 1
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.nodeTaints.key: an optional DNS prefix and
-                          ''/'', then at most 63 letters, digits, ''-'', ''_'' and
-                          ''.'', for example example.org/workload'
+                      - message: 'spec.nodeTaints.key: must be an optional DNS prefix
+                          and ''/'', then at most 63 letters, digits, ''-'', ''_''
+                          and ''.'', for example example.org/workload'
                         rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                           && self.indexOf('/') <= 253
                       - message: 'spec.nodeTaints.key: the prefixes 5spot.finos.org/,
@@ -486,9 +487,9 @@ spec:
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.nodeTaints.value: letters, digits, ''-'', ''_''
-                          and ''.'', beginning and ending with a letter or digit,
-                          for example batch'
+                      - message: 'spec.nodeTaints.value: must consist of letters,
+                          digits, ''-'', ''_'' and ''.'', beginning and ending with
+                          a letter or digit, for example batch'
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                   required:
                   - effect
@@ -519,8 +520,8 @@ spec:
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
-                - message: 'spec.returnAfter: a whole number with unit s, m, h or
-                    d, at most 7d, for example 12h'
+                - message: 'spec.returnAfter: must be a whole number with unit s,
+                    m, h or d, at most 7d, for example 12h'
                   rule: 'self.matches(''^[0-9]{1,6}[smhd]$'') && (self.endsWith(''d'')
                     ? int(self.substring(0, size(self) - 1)) <= 7 : duration(self)
                     <= duration(''168h''))'
@@ -545,9 +546,9 @@ spec:
                     maxLength: 256
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.schedule.cron: five fields, minute, hour, day
-                        of month, month and day of week, for example ''* 9-17 * *
-                        1-5'''
+                    - message: 'spec.schedule.cron: must have five fields (minute,
+                        hour, day of month, month and day of week), for example ''*
+                        9-17 * * 1-5'''
                       rule: self.matches('^[ \\t]*[0-9A-Za-z*,/?-]+([ \\t]+[0-9A-Za-z*,/?-]+){4}[
                         \\t]*$')
                   daysOfWeek:
@@ -558,8 +559,8 @@ spec:
                       maxLength: 64
                       type: string
                       x-kubernetes-validations:
-                      - message: 'daysOfWeek: days and ranges of days, for example
-                          mon-fri or sat,sun'
+                      - message: 'daysOfWeek: must be days or ranges of days, for
+                          example mon-fri or sat,sun'
                         rule: self.lowerAscii().matches('^ *(mon|tue|wed|thu|fri|sat|sun)(
                           *- *(mon|tue|wed|thu|fri|sat|sun))?( *, *(mon|tue|wed|thu|fri|sat|sun)(
                           *- *(mon|tue|wed|thu|fri|sat|sun))?)* *$')
@@ -582,12 +583,11 @@ spec:
                       maxLength: 21
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.schedule.except: a date that exists, or the
-                          first and the last of several, for example 2026-12-24 or
-                          2026-12-24/2027-01-02'
+                      - message: 'spec.schedule.except: must be a valid date or date
+                          range, for example 2026-12-24 or 2026-12-24/2027-01-02'
                         rule: (self + '/').matches('^((20[0-9]{2}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?/){1,2}$')
-                      - message: 'spec.schedule.except: the first date of a range
-                          is the earlier one, for example 2026-12-24/2027-01-02'
+                      - message: 'spec.schedule.except: a range must begin with the
+                          earlier date, for example 2026-12-24/2027-01-02'
                         rule: size(self) < 21 || self.substring(0, 10) <= self.substring(11)
                     maxItems: 100
                     type: array
@@ -601,8 +601,8 @@ spec:
                       maxLength: 96
                       type: string
                       x-kubernetes-validations:
-                      - message: 'hoursOfDay: hours 0 to 23 and ranges, for example
-                          9-17 or 22-6'
+                      - message: 'hoursOfDay: must be hours from 0 to 23 or ranges
+                          of hours, for example 9-17 or 22-6'
                         rule: self.matches('^ *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?(
                           *, *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?)* *$')
                     maxItems: 24
@@ -615,7 +615,8 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.schedule.kind: CamelCase, for example TimeBasedSpotSchedule'
+                    - message: 'spec.schedule.kind: must be CamelCase, for example
+                        TimeBasedSpotSchedule'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   name:
                     description: name is the name of the schedule provider, in the
@@ -624,8 +625,8 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.schedule.name: the name of an object, for example
-                        office-hours'
+                    - message: 'spec.schedule.name: must be a valid object name, for
+                        example office-hours'
                       rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                   openUntil:
                     description: |-
@@ -658,8 +659,8 @@ spec:
                             maxLength: 64
                             type: string
                             x-kubernetes-validations:
-                            - message: 'daysOfWeek: days and ranges of days, for example
-                                mon-fri or sat,sun'
+                            - message: 'daysOfWeek: must be days or ranges of days,
+                                for example mon-fri or sat,sun'
                               rule: self.lowerAscii().matches('^ *(mon|tue|wed|thu|fri|sat|sun)(
                                 *- *(mon|tue|wed|thu|fri|sat|sun))?( *, *(mon|tue|wed|thu|fri|sat|sun)(
                                 *- *(mon|tue|wed|thu|fri|sat|sun))?)* *$')
@@ -674,8 +675,8 @@ spec:
                             maxLength: 96
                             type: string
                             x-kubernetes-validations:
-                            - message: 'hoursOfDay: hours 0 to 23 and ranges, for
-                                example 9-17 or 22-6'
+                            - message: 'hoursOfDay: must be hours from 0 to 23 or
+                                ranges of hours, for example 9-17 or 22-6'
                               rule: self.matches('^ *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?(
                                 *, *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?)*
                                 *$')
@@ -697,23 +698,24 @@ spec:
                     kind: TimeBasedSpotSchedule, name: office-hours'
                   rule: has(self.apiVersion) == has(self.kind) && has(self.kind) ==
                     has(self.name)
-                - message: 'spec.schedule: a reference (apiVersion, kind, name) excludes
-                    daysOfWeek, hoursOfDay, windows and cron; keep one form'
+                - message: 'spec.schedule: a reference (apiVersion, kind, name) cannot
+                    be combined with daysOfWeek, hoursOfDay, windows or cron; keep
+                    one form'
                   rule: '!has(self.name) || (!has(self.cron) && (!has(self.windows)
                     || size(self.windows) == 0) && (!has(self.daysOfWeek) || size(self.daysOfWeek)
                     == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))'
-                - message: 'spec.schedule.timezone: the time zone of the referenced
-                    schedule counts; set it there, and remove it here'
+                - message: 'spec.schedule.timezone: cannot be set with a schedule
+                    reference; set the time zone in the referenced schedule'
                   rule: '!has(self.kind) || !(self.kind in [''TimeBasedSpotSchedule'',
                     ''CapitalMarketsSchedule'']) || !has(self.timezone) || self.timezone
                     == ''UTC'''
-                - message: 'spec.schedule: cron excludes daysOfWeek and hoursOfDay;
-                    keep one form, for example cron: ''* 9-17 * * 1-5'''
+                - message: 'spec.schedule: cron cannot be combined with daysOfWeek
+                    or hoursOfDay; keep one form, for example cron: ''* 9-17 * * 1-5'''
                   rule: '!has(self.cron) || ((!has(self.daysOfWeek) || size(self.daysOfWeek)
                     == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))'
-                - message: 'spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay;
-                    move the days and hours into a window, for example windows: [{daysOfWeek:
-                    [mon-fri], hoursOfDay: [''19-6'']}]'
+                - message: 'spec.schedule: windows cannot be combined with cron, daysOfWeek
+                    or hoursOfDay; move the days and hours into a window, for example
+                    windows: [{daysOfWeek: [mon-fri], hoursOfDay: [''19-6'']}]'
                   rule: '!has(self.windows) || size(self.windows) == 0 || (!has(self.cron)
                     && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay)
                     || size(self.hoursOfDay) == 0))'
@@ -738,8 +740,8 @@ spec:
                     maxLength: 15
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.wakeOnLAN.address: the IPv4 broadcast address
-                        of the host''s subnet, or a relay, for example 192.0.2.255;
+                    - message: 'spec.wakeOnLAN.address: must be the IPv4 broadcast
+                        address of the host''s subnet, or a relay, for example 192.0.2.255;
                         not link-local, multicast or 255.255.255.255'
                       rule: self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$')
                         && !self.startsWith('169.254.')
@@ -749,8 +751,8 @@ spec:
                     maxLength: 17
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.wakeOnLAN.macAddress: the address of one network
-                        card, as ip link shows it, for example 3c:52:82:0a:1b:2c'
+                    - message: 'spec.wakeOnLAN.macAddress: must be the address of
+                        one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c'
                       rule: self.matches('^[0-9A-Fa-f][02468ACEace]([:-][0-9A-Fa-f]{2}){5}$')
                         && !self.matches('^[0:-]*$')
                   port:
@@ -771,9 +773,9 @@ spec:
             - schedule
             type: object
             x-kubernetes-validations:
-            - message: 'spec.returnAfter: only counts with afterReclaim: Return; set
-                spec.afterReclaim to Return in the same change (earlier versions stored
-                DisableSchedule by default), or remove spec.returnAfter'
+            - message: 'spec.returnAfter: requires afterReclaim: Return; set spec.afterReclaim
+                to Return in the same change (earlier versions stored DisableSchedule
+                by default), or remove spec.returnAfter'
               rule: '!has(self.returnAfter) || !has(self.afterReclaim) || self.afterReclaim
                 == ''Return'''
           status:
@@ -801,9 +803,9 @@ spec:
                       minLength: 1
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.nodeTaints.key: an optional DNS prefix and
-                          ''/'', then at most 63 letters, digits, ''-'', ''_'' and
-                          ''.'', for example example.org/workload'
+                      - message: 'spec.nodeTaints.key: must be an optional DNS prefix
+                          and ''/'', then at most 63 letters, digits, ''-'', ''_''
+                          and ''.'', for example example.org/workload'
                         rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                           && self.indexOf('/') <= 253
                       - message: 'spec.nodeTaints.key: the prefixes 5spot.finos.org/,
@@ -815,9 +817,9 @@ spec:
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.nodeTaints.value: letters, digits, ''-'', ''_''
-                          and ''.'', beginning and ending with a letter or digit,
-                          for example batch'
+                      - message: 'spec.nodeTaints.value: must consist of letters,
+                          digits, ''-'', ''_'' and ''.'', beginning and ending with
+                          a letter or digit, for example batch'
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                   required:
                   - effect
@@ -1395,8 +1397,8 @@ spec:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: 'metadata.name: at most 63 characters, because the Machine and
-            its Node carry the same name, for example ws-1'
+        - message: 'metadata.name: must be at most 63 characters, because the Machine
+            and its Node carry the same name, for example ws-1'
           rule: size(self.metadata.name) <= 63
     served: true
     storage: false
@@ -1489,7 +1491,7 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'kind: CamelCase, for example K0sWorkerConfig'
+                    - message: 'kind: must be CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   metadata:
                     description: metadata sets labels and annotations on the object.
@@ -1540,8 +1542,9 @@ spec:
                 minLength: 1
                 type: string
                 x-kubernetes-validations:
-                - message: 'spec.clusterName: letters, digits, ''-'', ''.'' and ''_'',
-                    starting with a letter or digit, for example team-a'
+                - message: 'spec.clusterName: must consist of letters, digits, ''-'',
+                    ''.'' and ''_'', starting with a letter or digit, for example
+                    team-a'
                   rule: self.matches('^[A-Za-z0-9][A-Za-z0-9._-]*$')
                 - message: 'spec.clusterName: cannot be changed, because the machine
                     would be left behind in the old cluster; create another ScheduledMachine'
@@ -1560,8 +1563,8 @@ spec:
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
-                - message: a timeout is a whole number with unit s, m or h, at most
-                    24h, for example 5m
+                - message: a timeout must be a whole number with unit s, m or h, at
+                    most 24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               hostIsolation:
                 description: |-
@@ -1620,7 +1623,7 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'kind: CamelCase, for example K0sWorkerConfig'
+                    - message: 'kind: must be CamelCase, for example K0sWorkerConfig'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   metadata:
                     description: metadata sets labels and annotations on the object.
@@ -1705,8 +1708,8 @@ spec:
                   minLength: 1
                   type: string
                   x-kubernetes-validations:
-                  - message: 'spec.killIfCommands: an entry is one line without NUL,
-                      for example java'
+                  - message: 'spec.killIfCommands: an entry must be one line without
+                      NUL, for example java'
                     rule: '!self.contains(''\n'') && !self.contains(''\u0000'')'
                   - message: 'spec.killIfCommands: an entry with ''/'' or a space
                       is searched for in every process''s arguments and needs at least
@@ -1734,8 +1737,8 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.kubeconfigSecretRef.key: letters, digits, ''-'',
-                        ''_'' and ''.'', for example value'
+                    - message: 'spec.kubeconfigSecretRef.key: must consist of letters,
+                        digits, ''-'', ''_'' and ''.'', for example value'
                       rule: self.matches('^[A-Za-z0-9._-]+$')
                   name:
                     description: name is the name of the Secret.
@@ -1743,8 +1746,8 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.kubeconfigSecretRef.name: the name of a Secret
-                        in the same namespace, for example team-a-limited'
+                    - message: 'spec.kubeconfigSecretRef.name: must be the name of
+                        a Secret in the same namespace, for example team-a-limited'
                       rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                 required:
                 - name
@@ -1772,9 +1775,9 @@ spec:
                         and the controller; use a key of your own, for example example.org/team'
                       rule: self.all(k, !k.matches('^([A-Za-z0-9-]+\\.)*cluster\\.x-k8s\\.io')
                         && k != '5spot.finos.org/scheduled-machine-uid')
-                    - message: 'spec.machineTemplate.annotations: a key is an optional
-                        DNS prefix and ''/'', then at most 63 letters, digits, ''-'',
-                        ''_'' and ''.'', for example example.org/team'
+                    - message: 'spec.machineTemplate.annotations: a key must be an
+                        optional DNS prefix and ''/'', then at most 63 letters, digits,
+                        ''-'', ''_'' and ''.'', for example example.org/team'
                       rule: self.all(k, k.matches('^([A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?([.][A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                   labels:
                     additionalProperties:
@@ -1791,10 +1794,10 @@ spec:
                         or node.cluster.x-k8s.io/team to have CAPI put it on the Node'
                       rule: self.all(k, (!k.matches('^([A-Za-z0-9-]+\\.)*cluster\\.x-k8s\\.io')
                         || k.startsWith('node.cluster.x-k8s.io/')) && k != '5spot.finos.org/scheduled-machine')
-                    - message: 'spec.machineTemplate.labels: a key is an optional
+                    - message: 'spec.machineTemplate.labels: a key must be an optional
                         DNS prefix and ''/'', then at most 63 letters, digits, ''-'',
-                        ''_'' and ''.''; a value is at most 63 of these, for example
-                        example.org/team: a'
+                        ''_'' and ''.''; a value must be at most 63 such characters,
+                        for example example.org/team: a'
                       rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                         && size(self[k]) <= 63)
                   version:
@@ -1813,8 +1816,8 @@ spec:
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
-                - message: 'spec.memoryReserve: a size with unit Mi or Gi, or a percentage
-                    below 100, for example 8Gi or 25%'
+                - message: 'spec.memoryReserve: must be a size with unit Mi or Gi,
+                    or a percentage below 100, for example 8Gi or 25%'
                   rule: self.matches('^(0|[0-9]{1,2}%|[0-9]{1,6}([.][0-9]{1,3})?[MG]i?)$')
               nodeDrainTimeout:
                 default: 5m
@@ -1826,8 +1829,8 @@ spec:
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
-                - message: a timeout is a whole number with unit s, m or h, at most
-                    24h, for example 5m
+                - message: a timeout must be a whole number with unit s, m or h, at
+                    most 24h, for example 5m
                   rule: self.matches('^[0-9]{1,5}[smh]$') && duration(self) <= duration('24h')
               nodeTaints:
                 description: |-
@@ -1851,9 +1854,9 @@ spec:
                       minLength: 1
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.nodeTaints.key: an optional DNS prefix and
-                          ''/'', then at most 63 letters, digits, ''-'', ''_'' and
-                          ''.'', for example example.org/workload'
+                      - message: 'spec.nodeTaints.key: must be an optional DNS prefix
+                          and ''/'', then at most 63 letters, digits, ''-'', ''_''
+                          and ''.'', for example example.org/workload'
                         rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                           && self.indexOf('/') <= 253
                       - message: 'spec.nodeTaints.key: the prefixes 5spot.finos.org/,
@@ -1865,9 +1868,9 @@ spec:
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.nodeTaints.value: letters, digits, ''-'', ''_''
-                          and ''.'', beginning and ending with a letter or digit,
-                          for example batch'
+                      - message: 'spec.nodeTaints.value: must consist of letters,
+                          digits, ''-'', ''_'' and ''.'', beginning and ending with
+                          a letter or digit, for example batch'
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                   required:
                   - effect
@@ -1898,8 +1901,8 @@ spec:
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
-                - message: 'spec.returnAfter: a whole number with unit s, m, h or
-                    d, at most 7d, for example 12h'
+                - message: 'spec.returnAfter: must be a whole number with unit s,
+                    m, h or d, at most 7d, for example 12h'
                   rule: 'self.matches(''^[0-9]{1,6}[smhd]$'') && (self.endsWith(''d'')
                     ? int(self.substring(0, size(self) - 1)) <= 7 : duration(self)
                     <= duration(''168h''))'
@@ -1924,9 +1927,9 @@ spec:
                     maxLength: 256
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.schedule.cron: five fields, minute, hour, day
-                        of month, month and day of week, for example ''* 9-17 * *
-                        1-5'''
+                    - message: 'spec.schedule.cron: must have five fields (minute,
+                        hour, day of month, month and day of week), for example ''*
+                        9-17 * * 1-5'''
                       rule: self.matches('^[ \\t]*[0-9A-Za-z*,/?-]+([ \\t]+[0-9A-Za-z*,/?-]+){4}[
                         \\t]*$')
                   daysOfWeek:
@@ -1937,8 +1940,8 @@ spec:
                       maxLength: 64
                       type: string
                       x-kubernetes-validations:
-                      - message: 'daysOfWeek: days and ranges of days, for example
-                          mon-fri or sat,sun'
+                      - message: 'daysOfWeek: must be days or ranges of days, for
+                          example mon-fri or sat,sun'
                         rule: self.lowerAscii().matches('^ *(mon|tue|wed|thu|fri|sat|sun)(
                           *- *(mon|tue|wed|thu|fri|sat|sun))?( *, *(mon|tue|wed|thu|fri|sat|sun)(
                           *- *(mon|tue|wed|thu|fri|sat|sun))?)* *$')
@@ -1961,12 +1964,11 @@ spec:
                       maxLength: 21
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.schedule.except: a date that exists, or the
-                          first and the last of several, for example 2026-12-24 or
-                          2026-12-24/2027-01-02'
+                      - message: 'spec.schedule.except: must be a valid date or date
+                          range, for example 2026-12-24 or 2026-12-24/2027-01-02'
                         rule: (self + '/').matches('^((20[0-9]{2}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?/){1,2}$')
-                      - message: 'spec.schedule.except: the first date of a range
-                          is the earlier one, for example 2026-12-24/2027-01-02'
+                      - message: 'spec.schedule.except: a range must begin with the
+                          earlier date, for example 2026-12-24/2027-01-02'
                         rule: size(self) < 21 || self.substring(0, 10) <= self.substring(11)
                     maxItems: 100
                     type: array
@@ -1980,8 +1982,8 @@ spec:
                       maxLength: 96
                       type: string
                       x-kubernetes-validations:
-                      - message: 'hoursOfDay: hours 0 to 23 and ranges, for example
-                          9-17 or 22-6'
+                      - message: 'hoursOfDay: must be hours from 0 to 23 or ranges
+                          of hours, for example 9-17 or 22-6'
                         rule: self.matches('^ *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?(
                           *, *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?)* *$')
                     maxItems: 24
@@ -1994,7 +1996,8 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.schedule.kind: CamelCase, for example TimeBasedSpotSchedule'
+                    - message: 'spec.schedule.kind: must be CamelCase, for example
+                        TimeBasedSpotSchedule'
                       rule: self.matches('^[A-Z][A-Za-z0-9]*$')
                   name:
                     description: name is the name of the schedule provider, in the
@@ -2003,8 +2006,8 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.schedule.name: the name of an object, for example
-                        office-hours'
+                    - message: 'spec.schedule.name: must be a valid object name, for
+                        example office-hours'
                       rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                   openUntil:
                     description: |-
@@ -2037,8 +2040,8 @@ spec:
                             maxLength: 64
                             type: string
                             x-kubernetes-validations:
-                            - message: 'daysOfWeek: days and ranges of days, for example
-                                mon-fri or sat,sun'
+                            - message: 'daysOfWeek: must be days or ranges of days,
+                                for example mon-fri or sat,sun'
                               rule: self.lowerAscii().matches('^ *(mon|tue|wed|thu|fri|sat|sun)(
                                 *- *(mon|tue|wed|thu|fri|sat|sun))?( *, *(mon|tue|wed|thu|fri|sat|sun)(
                                 *- *(mon|tue|wed|thu|fri|sat|sun))?)* *$')
@@ -2053,8 +2056,8 @@ spec:
                             maxLength: 96
                             type: string
                             x-kubernetes-validations:
-                            - message: 'hoursOfDay: hours 0 to 23 and ranges, for
-                                example 9-17 or 22-6'
+                            - message: 'hoursOfDay: must be hours from 0 to 23 or
+                                ranges of hours, for example 9-17 or 22-6'
                               rule: self.matches('^ *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?(
                                 *, *([01]?[0-9]|2[0-3])( *- *([01]?[0-9]|2[0-3]))?)*
                                 *$')
@@ -2076,23 +2079,24 @@ spec:
                     kind: TimeBasedSpotSchedule, name: office-hours'
                   rule: has(self.apiVersion) == has(self.kind) && has(self.kind) ==
                     has(self.name)
-                - message: 'spec.schedule: a reference (apiVersion, kind, name) excludes
-                    daysOfWeek, hoursOfDay, windows and cron; keep one form'
+                - message: 'spec.schedule: a reference (apiVersion, kind, name) cannot
+                    be combined with daysOfWeek, hoursOfDay, windows or cron; keep
+                    one form'
                   rule: '!has(self.name) || (!has(self.cron) && (!has(self.windows)
                     || size(self.windows) == 0) && (!has(self.daysOfWeek) || size(self.daysOfWeek)
                     == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))'
-                - message: 'spec.schedule.timezone: the time zone of the referenced
-                    schedule counts; set it there, and remove it here'
+                - message: 'spec.schedule.timezone: cannot be set with a schedule
+                    reference; set the time zone in the referenced schedule'
                   rule: '!has(self.kind) || !(self.kind in [''TimeBasedSpotSchedule'',
                     ''CapitalMarketsSchedule'']) || !has(self.timezone) || self.timezone
                     == ''UTC'''
-                - message: 'spec.schedule: cron excludes daysOfWeek and hoursOfDay;
-                    keep one form, for example cron: ''* 9-17 * * 1-5'''
+                - message: 'spec.schedule: cron cannot be combined with daysOfWeek
+                    or hoursOfDay; keep one form, for example cron: ''* 9-17 * * 1-5'''
                   rule: '!has(self.cron) || ((!has(self.daysOfWeek) || size(self.daysOfWeek)
                     == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))'
-                - message: 'spec.schedule: windows excludes cron, daysOfWeek and hoursOfDay;
-                    move the days and hours into a window, for example windows: [{daysOfWeek:
-                    [mon-fri], hoursOfDay: [''19-6'']}]'
+                - message: 'spec.schedule: windows cannot be combined with cron, daysOfWeek
+                    or hoursOfDay; move the days and hours into a window, for example
+                    windows: [{daysOfWeek: [mon-fri], hoursOfDay: [''19-6'']}]'
                   rule: '!has(self.windows) || size(self.windows) == 0 || (!has(self.cron)
                     && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay)
                     || size(self.hoursOfDay) == 0))'
@@ -2117,8 +2121,8 @@ spec:
                     maxLength: 15
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.wakeOnLAN.address: the IPv4 broadcast address
-                        of the host''s subnet, or a relay, for example 192.0.2.255;
+                    - message: 'spec.wakeOnLAN.address: must be the IPv4 broadcast
+                        address of the host''s subnet, or a relay, for example 192.0.2.255;
                         not link-local, multicast or 255.255.255.255'
                       rule: self.matches('^([1-9][0-9]?|1[0-9]{2}|2[01][0-9]|22[0-3])([.]([1-9]?[0-9]|1[0-9]{2}|2[0-4][0-9]|25[0-5])){3}$')
                         && !self.startsWith('169.254.')
@@ -2128,8 +2132,8 @@ spec:
                     maxLength: 17
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.wakeOnLAN.macAddress: the address of one network
-                        card, as ip link shows it, for example 3c:52:82:0a:1b:2c'
+                    - message: 'spec.wakeOnLAN.macAddress: must be the address of
+                        one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c'
                       rule: self.matches('^[0-9A-Fa-f][02468ACEace]([:-][0-9A-Fa-f]{2}){5}$')
                         && !self.matches('^[0:-]*$')
                   port:
@@ -2150,9 +2154,9 @@ spec:
             - schedule
             type: object
             x-kubernetes-validations:
-            - message: 'spec.returnAfter: only counts with afterReclaim: Return; set
-                spec.afterReclaim to Return in the same change (earlier versions stored
-                DisableSchedule by default), or remove spec.returnAfter'
+            - message: 'spec.returnAfter: requires afterReclaim: Return; set spec.afterReclaim
+                to Return in the same change (earlier versions stored DisableSchedule
+                by default), or remove spec.returnAfter'
               rule: '!has(self.returnAfter) || !has(self.afterReclaim) || self.afterReclaim
                 == ''Return'''
           status:
@@ -2180,9 +2184,9 @@ spec:
                       minLength: 1
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.nodeTaints.key: an optional DNS prefix and
-                          ''/'', then at most 63 letters, digits, ''-'', ''_'' and
-                          ''.'', for example example.org/workload'
+                      - message: 'spec.nodeTaints.key: must be an optional DNS prefix
+                          and ''/'', then at most 63 letters, digits, ''-'', ''_''
+                          and ''.'', for example example.org/workload'
                         rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                           && self.indexOf('/') <= 253
                       - message: 'spec.nodeTaints.key: the prefixes 5spot.finos.org/,
@@ -2194,9 +2198,9 @@ spec:
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
-                      - message: 'spec.nodeTaints.value: letters, digits, ''-'', ''_''
-                          and ''.'', beginning and ending with a letter or digit,
-                          for example batch'
+                      - message: 'spec.nodeTaints.value: must consist of letters,
+                          digits, ''-'', ''_'' and ''.'', beginning and ending with
+                          a letter or digit, for example batch'
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                   required:
                   - effect
@@ -2774,8 +2778,8 @@ spec:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: 'metadata.name: at most 63 characters, because the Machine and
-            its Node carry the same name, for example ws-1'
+        - message: 'metadata.name: must be at most 63 characters, because the Machine
+            and its Node carry the same name, for example ws-1'
           rule: size(self.metadata.name) <= 63
     served: true
     storage: true

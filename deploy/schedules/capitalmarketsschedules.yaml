@@ -55,7 +55,7 @@ spec:
                           maxLength: 128
                           x-kubernetes-validations:
                             - rule: (self + ',').matches(r'(?i)^([\s\pZ]*(mon|tue|wed|thu|fri|sat|sun)[\s\pZ]*(-[\s\pZ]*(mon|tue|wed|thu|fri|sat|sun)[\s\pZ]*)?,)+$')
-                              message: "daysOfWeek: days and ranges of days, for example mon-fri or sat,sun"
+                              message: "daysOfWeek: must be days or ranges of days, for example mon-fri or sat,sun"
                       hoursOfDay:
                         description: Hours ("9") and ranges (9-17 ends at 18:00, 22-6 wraps). Without any, it is never active.
                         type: array
@@ -65,7 +65,7 @@ spec:
                           maxLength: 128
                           x-kubernetes-validations:
                             - rule: (self + ',').matches(r'^([\s\pZ]*([01]?[0-9]|2[0-3])[\s\pZ]*(-[\s\pZ]*([01]?[0-9]|2[0-3])[\s\pZ]*)?,)+$')
-                              message: "hoursOfDay: hours 0 to 23 and ranges, for example 9-17 or 22-6"
+                              message: "hoursOfDay: must be hours from 0 to 23 or ranges of hours, for example 9-17 or 22-6"
                 holidays:
                   description: Dates without sessions, for example 2026-12-25.
                   type: array
@@ -75,7 +75,7 @@ spec:
                     maxLength: 20
                     x-kubernetes-validations:
                       - rule: self.matches('^([0-9]{4}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?$')
-                        message: a date that exists, for example 2026-12-24
+                        message: must be a valid date, for example 2026-12-24
                 earlyCloses:
                   description: Dates on which closeHour is the last active hour.
                   type: array
@@ -89,5 +89,5 @@ spec:
                         maxLength: 20
                         x-kubernetes-validations:
                           - rule: self.matches('^([0-9]{4}-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|20([02468][048]|[13579][26])-02-29)(T00:00:00Z)?$')
-                            message: a date that exists, for example 2026-12-24
+                            message: must be a valid date, for example 2026-12-24
                       closeHour: {type: integer, minimum: 0, maximum: 23}

@@ -51,7 +51,7 @@ spec:
                     maxLength: 128
                     x-kubernetes-validations:
                       - rule: (self + ',').matches(r'(?i)^([\s\pZ]*(mon|tue|wed|thu|fri|sat|sun)[\s\pZ]*(-[\s\pZ]*(mon|tue|wed|thu|fri|sat|sun)[\s\pZ]*)?,)+$')
-                        message: "daysOfWeek: days and ranges of days, for example mon-fri or sat,sun"
+                        message: "daysOfWeek: must be days or ranges of days, for example mon-fri or sat,sun"
                 hoursOfDay:
                   description: Hours ("9") and ranges (9-17 ends at 18:00, 22-6 wraps). Without any, it is never active.
                   type: array
@@ -61,7 +61,7 @@ spec:
                     maxLength: 128
                     x-kubernetes-validations:
                       - rule: (self + ',').matches(r'^([\s\pZ]*([01]?[0-9]|2[0-3])[\s\pZ]*(-[\s\pZ]*([01]?[0-9]|2[0-3])[\s\pZ]*)?,)+$')
-                        message: "hoursOfDay: hours 0 to 23 and ranges, for example 9-17 or 22-6"
+                        message: "hoursOfDay: must be hours from 0 to 23 or ranges of hours, for example 9-17 or 22-6"
                 enabled:
                   description: With false, it is never active.
                   type: boolean
