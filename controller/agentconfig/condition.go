@@ -68,7 +68,7 @@ func (d desired) cleanupProgress(o *observed, unreachable error, before *metav1.
 		return unknown(v1alpha1.ReasonUnreachable, "The agent is removed when the child cluster answers: %s", reclaim.CleanReason(unreachable.Error()))
 	}
 	if name, left := o.configOf[d.sm.Name]; left {
-		return no(v1alpha1.ReasonRemoving, "spec.killIfCommands is empty, ConfigMap %s/%s is still there", reclaim.Namespace, name)
+		return no(v1alpha1.ReasonRemoving, "spec.killIfCommands is empty, but ConfigMap %s/%s is not deleted yet", reclaim.Namespace, name)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (o *observed) refusal(node string) *verdict {
 
 func (d desired) labelled() *verdict {
 	if d.optedOut() {
-		return no(v1alpha1.ReasonLabelRefused, "Label %s of Node %s is %q, which opts out of the agent; remove the label to have it",
+		return no(v1alpha1.ReasonLabelRefused, "Label %s of Node %s is %q, which opts out of the agent; remove the label to install the agent",
 			reclaim.LabelAgent, d.node.Name, reclaim.CleanReason(d.node.AgentLabel))
 	}
 	if !d.node.Labelled {
@@ -158,9 +158,9 @@ func (d desired) mirror(o *observed) *verdict {
 	case !d.node.Ready:
 		return unknown(v1alpha1.ReasonStale, "Node %s is not Ready; the agent last reported %q", d.node.Name, state.State)
 	case d.expired:
-		return no(v1alpha1.ReasonSilent, "The agent has stopped reporting: it does not run, or cannot reach the API server; `5spot-reclaim-agent status` on the host shows the cause")
+		return no(v1alpha1.ReasonSilent, "The agent has stopped reporting: it does not run, or cannot reach the API server; `sudo 5spot-reclaim-agent status` on the host shows the cause")
 	case state.State == reclaim.StateStandby:
-		return no(v1alpha1.ReasonStandby, "The agent is in standby; `5spot-reclaim-agent status` on the host shows the cause")
+		return no(v1alpha1.ReasonStandby, "The agent is in standby; `sudo 5spot-reclaim-agent status` on the host shows the cause")
 	case !d.acceptsList(state):
 		return no(v1alpha1.ReasonConfigPending, "The agent runs with configuration %q instead of the current %q. %s",
 			state.ConfigHash, d.list.hash, d.remedy("an agent with its own list", v1alpha1.AgentCheckOwnList))
@@ -169,7 +169,7 @@ func (d desired) mirror(o *observed) *verdict {
 	}
 	if state.State == reclaim.StateArmed && len(state.AlreadyRunning) > 0 {
 		return &verdict{metav1.ConditionTrue, v1alpha1.ReasonAlreadyRunning, fmt.Sprintf(
-			"Already running on %s: %q. The machine leaves when such a program starts the next time; to prevent that, correct spec.killIfCommands",
+			"Already running on %s: %q. The machine leaves the next time such a program starts; to prevent that, correct spec.killIfCommands",
 			d.node.Name, state.AlreadyRunning)}
 	}
 	message := fmt.Sprintf("Agent %s, %s", state.Version, state.Mode)
@@ -184,10 +184,10 @@ func (d desired) unreported(o *observed) *verdict {
 	switch {
 	case d.noInstaller:
 		return no(v1alpha1.ReasonNoInstaller, "Node %s takes pods although no agent has reported, because the child cluster has no DaemonSet %s. "+
-			"Unless the shell tool runs on the host, its owner cannot reclaim it: apply install-child.yaml", d.node.Name, installerName)
+			"Unless the shell tool runs on the host, its owner cannot reclaim it: apply install-child.yaml to the child cluster", d.node.Name, installerName)
 	case d.lostInstaller:
 		return no(v1alpha1.ReasonInstalling, "Node %s takes no pods: this machine or its cluster has had an agent, none reports now, and the child cluster has no DaemonSet %s. "+
-			"Apply install-child.yaml, or start the agent or the shell tool on the host", d.node.Name, installerName)
+			"Apply install-child.yaml there, or start the agent or the shell tool on the host", d.node.Name, installerName)
 	}
 	return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
 		o.forbidden(), d.remedy("a program that reports no state", v1alpha1.AgentCheckOff)))

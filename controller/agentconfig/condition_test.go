@@ -49,7 +49,7 @@ func TestAgentReady(t *testing.T) {
 		"no agent yet":                  {observe(labelled("ws-1")), metav1.ConditionFalse, v1alpha1.ReasonInstalling, "no agent has reported"},
 		"label set by an administrator": {observe(nodeNamed("ws-1", label("never"))), metav1.ConditionFalse, v1alpha1.ReasonLabelRefused, `"never"`},
 		"armed":                         {observe(labelled("ws-1", says("armed"))), metav1.ConditionTrue, v1alpha1.ReasonArmed, "Agent v1, poll (no ACK within 1s)"},
-		"already running":               {observe(labelled("ws-1", says("armed", "java", "a\"b"))), metav1.ConditionTrue, v1alpha1.ReasonAlreadyRunning, `Already running on ws-1: ["java" "a\"b"]. The machine leaves when`},
+		"already running":               {observe(labelled("ws-1", says("armed", "java", "a\"b"))), metav1.ConditionTrue, v1alpha1.ReasonAlreadyRunning, `Already running on ws-1: ["java" "a\"b"]. The machine leaves the next time`},
 		"requesting":                    {observe(labelled("ws-1", says("requesting"))), metav1.ConditionTrue, v1alpha1.ReasonRequesting, "Agent v1"},
 		"requested":                     {observe(labelled("ws-1", says("requested"))), metav1.ConditionTrue, v1alpha1.ReasonRequested, "Agent v1"},
 		"standby":                       {observe(labelled("ws-1", says("standby"))), metav1.ConditionFalse, v1alpha1.ReasonStandby, "5spot-reclaim-agent status"},

@@ -25,7 +25,7 @@ const (
 	// AwaitingMachine is the message of a deletion that is not blocked.
 	AwaitingMachine = "Waiting for the Machine to be deleted"
 	// Resume is how a user ends a pause.
-	Resume = "It continues when spec.paused is not true and the annotation cluster.x-k8s.io/paused is removed"
+	Resume = "To resume, set the Cluster's spec.paused to false and remove any annotation cluster.x-k8s.io/paused"
 	// machineFinalizer is the finalizer that Cluster API removes when its part of a deletion is done.
 	machineFinalizer = "machine.cluster.x-k8s.io"
 )

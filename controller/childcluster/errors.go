@@ -28,7 +28,7 @@ var (
 	ErrCredentials = errors.New("the child cluster rejects the credentials in the kubeconfig; renew them")
 	// ErrTooLarge is returned for a response, or a number of objects, that exceeds the limits. All
 	// child clusters share the controller's memory.
-	ErrTooLarge = errors.New("an answer of the child cluster's API server is too large")
+	ErrTooLarge = errors.New("a response from the child cluster's API server is too large")
 )
 
 // explained is an error with a constant text.

@@ -47,7 +47,7 @@ func (l limited) RoundTrip(request *http.Request) (*http.Response, error) {
 	case isWatch(request) && response.StatusCode == http.StatusOK:
 		if !isProtobuf(response) {
 			response.Body.Close()
-			return nil, fmt.Errorf("watch answered as %q instead of Protobuf, whose events have a size: %w", response.Header.Get("Content-Type"), ErrTooLarge)
+			return nil, fmt.Errorf("the watch response is %q instead of Protobuf, so the size of its events cannot be limited: %w", response.Header.Get("Content-Type"), ErrTooLarge)
 		}
 		events := rate.NewLimiter(eventRate, maxObjects)
 		response.Body = &eventReader{ReadCloser: response.Body, await: func(n int) error { return events.WaitN(request.Context(), n) }}

@@ -30,7 +30,7 @@ func TestReconcile_PausedClusterKeepsHostUntilItIsResumed(t *testing.T) {
 	require.True(t, exists(t, f.management, f.infrastructure))
 	waiting := meta.FindStatusCondition(f.stored().Status.Conditions, v1alpha1.ConditionShuttingDown)
 	require.Equal(t, v1alpha1.ReasonPaused, waiting.Reason)
-	require.Contains(t, waiting.Message, "the host is not cleaned. It continues when")
+	require.Contains(t, waiting.Message, "the host is not cleaned. To resume")
 
 	require.NoError(t, f.management.Get(t.Context(), client.ObjectKeyFromObject(f.cluster), f.cluster))
 	require.NoError(t, unstructured.SetNestedField(f.cluster.Object, false, "spec", "paused"))

@@ -42,7 +42,7 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 	case machine == nil:
 		return Verdict{Waiting: waitingToCreate(address)}, nil
 	case givenUp(sm, machine, awaySince(sm), now):
-		ctrl.LoggerFrom(ctx).Info("Giving up a host that does not answer", "address", address)
+		ctrl.LoggerFrom(ctx).Info("Abandoning a host that does not answer", "address", address)
 		return Verdict{GivenUp: true}, nil
 	}
 	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address)}
@@ -93,6 +93,6 @@ func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstru
 // waitingToCreate returns the message of the condition HostAway for a Machine that has to be
 // created.
 func waitingToCreate(address string) string {
-	return fmt.Sprintf("Host %s does not answer over SSH. The machine joins within two minutes after it does. "+
+	return fmt.Sprintf("Host %s does not answer over SSH. The machine joins within two minutes once the host answers. "+
 		"If the address is wrong, correct it in spec.infrastructureSpec. If the host is on, a firewall may block the controller: on the host, see `sudo nft list ruleset`", address)
 }

@@ -40,7 +40,7 @@ func (h Hosts) Wake(ctx context.Context, spec *v1alpha1.WakeOnLAN) error {
 	}
 	ip, _ := netip.ParseAddr(spec.Address)
 	if !ip.Is4() || !ip.IsGlobalUnicast() && !ip.IsLoopback() {
-		return fmt.Errorf("%q is not an IPv4 address that routers forward", spec.Address)
+		return fmt.Errorf("%q is not a routable IPv4 address", spec.Address)
 	}
 	to := netip.AddrPortFrom(ip, discardPort)
 	if spec.Port == echoPort {

@@ -22,15 +22,15 @@ func exitStatus(failureMessage string) int {
 // ExplainFailure returns the likely cause of a failed join and the next command, from the failure
 // message of its RemoteMachine. That message names neither the command nor its output. None of it is
 // copied, because it changes with each attempt.
-func ExplainFailure(failureMessage string) string {
-	const withoutInternet = "Without the Internet, set downloadURL or preInstalledK0s in spec.bootstrapSpec.spec"
+func ExplainFailure(namespace, failureMessage string) string {
+	const withoutInternet = "If the host has no Internet access, set downloadURL or preInstalledK0s in spec.bootstrapSpec.spec"
 	status := exitStatus(failureMessage)
-	if cause := explainAddress(status); cause != "" {
+	if cause := explainAddress(namespace, status); cause != "" {
 		return "The Node gets no dedicated IP: " + cause
 	}
 	switch status {
 	case hostscripts.StatusNoDownload:
-		return "k0s cannot be downloaded: the host does not reach the server. " + withoutInternet +
+		return "k0s cannot be downloaded: the host cannot reach the download server. " + withoutInternet +
 			". On the host, try: curl -IL https://get.k0s.sh (or the downloadURL)"
 	case 6, 7, 18, 22, 28, 35, 56, 60: // of curl
 		return "k0s probably cannot be downloaded: a command ended with curl's status " + strconv.Itoa(status) +
@@ -39,26 +39,27 @@ func ExplainFailure(failureMessage string) string {
 		return "k0s is probably missing on the host: it could not be downloaded, or is not preinstalled. " + withoutInternet +
 			". On the host, try: k0s version; curl -fIL https://get.k0s.sh"
 	case hostscripts.StatusK0sExits:
-		return "k0s exits at its start. On the host, the cause is in: journalctl -u k0sworker"
+		return "k0s exits at its start. On the host, the cause is in: sudo journalctl -u k0sworker"
 	case hostscripts.StatusCgroupV1:
 		return "k0s exits at its start, probably because the host has cgroup v1. Boot it with systemd.unified_cgroup_hierarchy=1, " +
-			"or add --ignore-pre-flight-checks to spec.bootstrapSpec.spec.args. On the host, see: journalctl -u k0sworker"
+			"or add --ignore-pre-flight-checks to spec.bootstrapSpec.spec.args " +
+			"(kubelet 1.35 and later also need a worker profile with failCgroupV1: false). On the host, see: sudo journalctl -u k0sworker"
 	case hostscripts.StatusNoAPIServer:
-		return "The host does not reach the API server of its cluster, probably because of a firewall. Open that port. " +
-			"On the host, the address is in: journalctl -t 5spot-join"
+		return "The host does not reach the API server of its cluster, probably because of a firewall. Open the API server's port. " +
+			"On the host, the address is in: sudo journalctl -t 5spot-join"
 	case hostscripts.StatusNoAddress:
 		return "The cluster gets no address of its own on the host. That needs Ethernet, busybox, DHCP, and a switch port that allows " +
-			"a second MAC address. On the host, the cause is in: journalctl -t 5spot-join"
+			"a second MAC address. On the host, the cause is in: sudo journalctl -t 5spot-join"
 	case 0:
-		return explainLogin(failureMessage)
+		return explainLogin(namespace, failureMessage)
 	default:
 		return "A command of the join ended with status " + strconv.Itoa(status) +
-			". The log of k0smotron's infrastructure controller names it. On the host, see: journalctl -u k0sworker"
+			". The log of k0smotron's infrastructure controller names it. On the host, see: sudo journalctl -u k0sworker"
 	}
 }
 
 // explainLogin is ExplainFailure for a message without an exit status.
-func explainLogin(failureMessage string) string {
+func explainLogin(namespace, failureMessage string) string {
 	switch {
 	case strings.Contains(failureMessage, "unable to authenticate"), strings.Contains(failureMessage, "ssh key"):
 		return "k0smotron cannot log in to the host. Correct user or sshKeyRef in spec.infrastructureSpec.spec. Try: ssh -i KEY USER@ADDRESS true"
@@ -66,7 +67,7 @@ func explainLogin(failureMessage string) string {
 		return "k0smotron cannot connect to the host, probably because of a firewall. Open the SSH port for the management cluster. " +
 			"From there, try: ssh USER@ADDRESS true"
 	}
-	return "The join has failed. The cause is in the status of: kubectl get remotemachine NAME -o yaml"
+	return "The join has failed. The RemoteMachine's status has the cause: kubectl -n " + namespace + " get remotemachine NAME -o yaml"
 }
 
 // JoinSpec returns a hash of the fields that decide whether a host can be set up.

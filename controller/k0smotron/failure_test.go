@@ -26,9 +26,9 @@ func TestExplainFailure(t *testing.T) {
 		exited + "1":   "ended with status 1.",
 		"failed to connect to host: ssh: handshake failed: ssh: unable to authenticate": "cannot log in",
 		"failed to connect to host: dial tcp 192.0.2.1:22: connection timed out":        "Open the SSH port",
-		"bootstrap sentinel file not found":                                             "kubectl get remotemachine",
+		"bootstrap sentinel file not found":                                             "kubectl -n team-a get remotemachine",
 	} {
-		require.Contains(t, ExplainFailure("failed to provision RemoteMachine: "+message), want)
+		require.Contains(t, ExplainFailure("team-a", "failed to provision RemoteMachine: "+message), want)
 	}
 }
 

@@ -100,15 +100,15 @@ func addNetworkLabels(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Uns
 }
 
 // explainAddress returns the cause and remedy for an exit status of hostscripts.AddressCommand, or "".
-func explainAddress(status int) string {
+func explainAddress(namespace string, status int) string {
 	return map[int]string{
 		hostscripts.StatusNoLease: "no DHCP server offers it a lease. Allow its MAC address on the switch port and in DHCP. " +
-			"The address is in: kubectl get machines -L " + v1alpha1.MACAddressLabel,
+			"To show the MAC address: kubectl -n " + namespace + " get machines -L " + v1alpha1.MACAddressLabel,
 		hostscripts.StatusNoDHCPClient: "the host lacks udhcpc. Install the package busybox",
 		hostscripts.StatusNoUplink:     "no wired interface of the host has a carrier and a default route. Connect its Ethernet cable",
 		hostscripts.StatusNoRouter:     "its DHCP lease has no router. Set option 3 on the DHCP server",
 		hostscripts.StatusNoNameServer: "its DHCP lease has no name server. Set option 6 on the DHCP server",
 		hostscripts.StatusOldSystemd:   "the host does not run systemd 242 or later. Upgrade the host",
-		hostscripts.StatusNoMacvlan:    "the host cannot create a macvlan interface. On the host, the error is in: journalctl -t 5spot-join",
+		hostscripts.StatusNoMacvlan:    "the host cannot create a macvlan interface. On the host, the error is in: sudo journalctl -t 5spot-join",
 	}[status]
 }

@@ -41,10 +41,10 @@ type refusal struct {
 }
 
 func refusals() map[JoinRefusalReason]refusal {
-	const seeJournal = ". On the host, the details are in: journalctl -t 5spot-join"
+	const seeJournal = ". On the host, the details are in: sudo journalctl -t 5spot-join"
 	return map[JoinRefusalReason]refusal{
 		ProgramRuns: {hostscripts.StatusProgramRuns, "A program of spec.killIfCommands runs on the host. " +
-			"The machine joins when it is closed. On the host, journalctl -t 5spot-join names the process"},
+			"The machine joins when the program exits. On the host, sudo journalctl -t 5spot-join names the process"},
 		KeptByOwner: {hostscripts.StatusKept, "The owner has created /etc/5spot/keep on the host. " +
 			"The machine joins when that file is deleted"},
 		HostUnchecked: {hostscripts.StatusUnchecked, "The check of the host before the join did not pass" + seeJournal},
@@ -56,24 +56,25 @@ func refusals() map[JoinRefusalReason]refusal {
 			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "kube-router would change the host's firewall, which has nftables rules that iptables cannot save and restore. " +
 			"Move those rules to another table, or set spec.hostNetworking to Dedicated" + seeJournal},
-		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router would change its firewall. " +
-			"Install the missing program on the host, or set spec.hostNetworking to Dedicated" + seeJournal},
+		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router would change its firewall, " +
+			"because a program is missing, fails or is too old (iptables before 1.8.9). " +
+			"Install, repair or upgrade the program that the journal names, or set spec.hostNetworking to Dedicated" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port. " +
 			"Stop that program, or set --port in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
 			"Remove that k0s, or correct the address in spec.infrastructureSpec"},
-		OtherKubelet: {hostscripts.StatusOtherKubelet, "Another Kubernetes on the host uses /var/lib/kubelet. " +
+		OtherKubelet: {hostscripts.StatusOtherKubelet, "Another Kubernetes installation on the host uses /var/lib/kubelet. " +
 			"Remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"},
 		ForeignFiles: {hostscripts.StatusForeignFiles, "A directory of k0s on the host contains other files, which the clean-up would delete. " +
 			"Move those files, or choose an empty directory in spec.bootstrapSpec" + seeJournal},
 		ReserveTooLarge: {hostscripts.StatusReserveTooLarge, "The memory reserve leaves pods less than 256Mi on the host. " +
 			"Set a lower spec.memoryReserve"},
 		NoMountNamespace: {hostscripts.StatusNoMountNamespace, "spec.hostIsolation needs a mount namespace, which the host cannot provide. " +
-			"Correct the host, or set Mounts" + seeJournal},
+			"Correct the host, or lower spec.hostIsolation to Mounts" + seeJournal},
 		PathHidden: {hostscripts.StatusPathHidden, "spec.hostIsolation hides a file that k0s needs. " +
 			"Choose another directory in spec.bootstrapSpec" + seeJournal},
 		NoNftables: {hostscripts.StatusNoNftables, "spec.hostIsolation Full needs the program nft and Linux 5.5 or later on the host. " +
-			"Install them, or set Files"},
+			"Install them, or lower spec.hostIsolation to Files"},
 		WriteFailed: {hostscripts.StatusWriteFailed, "The join cannot install its files on the host. " +
 			"Make /etc and /var/lib writable" + seeJournal},
 		ResetFailed: {hostscripts.StatusResetFailed, "The k0s of an earlier loan cannot be removed from the host" + seeJournal},

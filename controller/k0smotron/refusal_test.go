@@ -28,6 +28,7 @@ func TestJoinRefusal_NamesOneCauseAndWhoEndsIt(t *testing.T) {
 			}
 		}
 	}
+	require.Contains(t, FirewallUntested.Message(), "is missing, fails or is too old")
 	require.True(t, HostNotWritable.NeedsPerson())
 	require.False(t, JoinRefusalReason("").NeedsPerson())
 }

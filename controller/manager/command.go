@@ -129,7 +129,7 @@ func managementCluster(kubeconfig string) (*rest.Config, error) {
 	if kubeconfig == "" {
 		cluster, err := config.GetConfig()
 		if err != nil {
-			return nil, fmt.Errorf("finding the management cluster: %w; give --kubeconfig", err)
+			return nil, fmt.Errorf("finding the management cluster: %w; set --kubeconfig", err)
 		}
 		return cluster, nil
 	}
@@ -142,16 +142,16 @@ func managementCluster(kubeconfig string) (*rest.Config, error) {
 
 func (o Options) validate() error {
 	if o.Namespace != "" && len(validation.IsDNS1123Label(o.Namespace)) > 0 {
-		return fmt.Errorf("--namespace %q is not the name of one namespace; leave it out to handle all", o.Namespace)
+		return fmt.Errorf("--namespace %q is not a valid namespace name; omit the flag to watch all namespaces", o.Namespace)
 	}
 	if o.PodKillWait < 0 {
-		return errors.New("--pod-kill-wait must not be negative; 0 is no wait")
+		return errors.New("--pod-kill-wait must not be negative; 0 means no wait")
 	}
 	if o.AssumeHostOffAfter < 0 {
-		return errors.New("--assume-host-off-after must not be negative; 0 is never")
+		return errors.New("--assume-host-off-after must not be negative; 0 means never")
 	}
 	if o.MaxJoins < 0 {
-		return errors.New("--max-joins must not be negative; 0 is no limit")
+		return errors.New("--max-joins must not be negative; 0 means no limit")
 	}
 	if o.LogFormat != "text" && o.LogFormat != "json" {
 		return fmt.Errorf("--log-format %q is neither text nor json", o.LogFormat)

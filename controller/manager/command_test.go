@@ -19,7 +19,7 @@ func TestOptions_RejectsSeveralNamespaces(t *testing.T) {
 			require.NoError(t, err)
 			continue
 		}
-		require.ErrorContains(t, err, `--namespace "`+namespace+`" is not the name of one namespace`)
+		require.ErrorContains(t, err, `--namespace "`+namespace+`" is not a valid namespace name`)
 	}
 	require.Nil(t, watched(""))
 	require.Equal(t, map[string]cache.Config{"team-a": {}}, watched("team-a"))

@@ -162,12 +162,12 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 		fivespot_wake_failed_machines 1
 	`)
 	expect(t, registry, "fivespot_shared_outage_machines", `
-		# HELP fivespot_shared_outage_machines Machines that do not work for a cause that others share.
+		# HELP fivespot_shared_outage_machines Machines that are affected by a shared outage.
 		# TYPE fivespot_shared_outage_machines gauge
 		fivespot_shared_outage_machines 1
 	`)
 	expect(t, registry, "fivespot_unresolved_schedules", `
-		# HELP fivespot_unresolved_schedules ScheduledMachines whose schedule provider gives no answer.
+		# HELP fivespot_unresolved_schedules ScheduledMachines whose schedule provider cannot be resolved.
 		# TYPE fivespot_unresolved_schedules gauge
 		fivespot_unresolved_schedules 1
 	`)

@@ -87,7 +87,7 @@ func (r *Reconciler) storeWaiting(ctx context.Context, cached *v1alpha1.Schedule
 func (r *Reconciler) waitingCondition(sm *v1alpha1.ScheduledMachine, node string) metav1.Condition {
 	cause := cmp.Or(emergency.OwnershipFault(sm), "the controller's log has the cause")
 	if r.Suspended {
-		cause = "remove the controller's flag --suspend-eject"
+		cause = "remove the controller's flag --suspend-eject or its variable FIVESPOT_SUSPEND_EJECT"
 	}
 	return metav1.Condition{
 		Type: v1alpha1.ConditionReclaimWaiting, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonReclaimWaiting, ObservedGeneration: sm.Generation,

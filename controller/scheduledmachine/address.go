@@ -85,7 +85,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 	message, err := r.describeFormerUser(ctx, s, address)
 	if len(users) > 0 {
 		message = fmt.Sprintf("Host %s is in use by %s, so no Machine is created; correct the address in spec.infrastructureSpec, "+
-			"or give the two schedules that do not overlap", address, slices.Min(users))
+			"or change the schedules so that they do not overlap", address, slices.Min(users))
 	}
 	if err != nil || message == "" {
 		return wait{}, err
@@ -105,8 +105,8 @@ func (r *Reconciler) describeFormerUser(ctx context.Context, s *scope, address s
 			continue
 		}
 		if provisioned, _ := capi.InfrastructureReady(&machines[i]); provisioned {
-			return fmt.Sprintf("Machine %s has joined at the address %s, so no Machine is created until that one is gone. "+
-				"It is replaced within minutes if it works and its ScheduledMachine has another address", machines[i].GetName(), address), nil
+			return fmt.Sprintf("Machine %[1]s has joined at the address %[2]s, so no new Machine is created until %[1]s is deleted. "+
+				"If Machine %[1]s is healthy and its ScheduledMachine now has another address, the controller replaces it within minutes", machines[i].GetName(), address), nil
 		}
 	}
 	return "", err

@@ -122,7 +122,7 @@ func (s *scope) machineReady() verdict {
 	case s.nodeGone:
 		return no(v1alpha1.ReasonNodeGone, "The Node had registered, and no longer exists in the child cluster")
 	case s.node == nil:
-		return no(v1alpha1.ReasonWaitingForNode, "Waiting for the Node to join its cluster. If that lasts, on the host: journalctl -u k0sworker")
+		return no(v1alpha1.ReasonWaitingForNode, "Waiting for the Node to join its cluster. If that lasts, on the host: sudo journalctl -u k0sworker")
 	case !s.node.Ready:
 		return no(v1alpha1.ReasonNodeNotReady, notReadyMessage(s))
 	}
@@ -132,7 +132,7 @@ func (s *scope) machineReady() verdict {
 // explainFailure returns the likely cause of a join that has failed although the host answers, or "".
 func explainFailure(s *scope) string {
 	if failure := s.joinFailure(); failure != "" && s.host.Answers {
-		return k0smotron.ExplainFailure(failure)
+		return k0smotron.ExplainFailure(s.sm.Namespace, failure)
 	}
 	return ""
 }
@@ -140,9 +140,9 @@ func explainFailure(s *scope) string {
 func notReadyMessage(s *scope) string {
 	if s.node.Silent && s.lacks != "" {
 		return "The host is on, but its kubelet does not report. It cannot reach the child cluster, or has cleaned itself because " +
-			"its owner needed it during an outage. The machine is replaced if that lasts. On the host: journalctl -u k0sworker -u 5spot-guard"
+			"its owner needed it during an outage. The machine is replaced if that lasts. On the host: sudo journalctl -u k0sworker -u 5spot-guard"
 	}
-	message := "The Node is not Ready; check that the host is on, and `kubectl describe node` in the child cluster"
+	message := "The Node is not Ready; check that the host is on, and run `kubectl describe node " + s.node.Name + "` in the child cluster"
 	if s.node.Message != "" {
 		message += ". The Node reports: " + reclaim.CleanReason(s.node.Message) // untrusted
 	}

@@ -75,7 +75,7 @@ func TestAwaitDeletion_ReportsCause(t *testing.T) {
 			v1alpha1.ReasonClusterGone, `kubectl -n team-a patch machine ws-1 --type=merge -p '{"metadata":{"finalizers":null}}'`, true, 2 * time.Minute},
 		"Cluster paused": {0, func(s *scope, _ *unstructured.Unstructured) {
 			require.NoError(t, unstructured.SetNestedField(s.cluster.Object, true, "spec", "paused"))
-		}, v1alpha1.ReasonPaused, "Cluster child is paused, so Cluster API does not delete its Machines and the host is not cleaned. It continues when spec.paused", true, 2 * time.Minute},
+		}, v1alpha1.ReasonPaused, "Cluster child is paused, so Cluster API does not delete its Machines and the host is not cleaned. To resume, set the Cluster's spec.paused", true, 2 * time.Minute},
 		"Machine paused": {0, func(s *scope, _ *unstructured.Unstructured) { annotated(s.machine, "cluster.x-k8s.io/paused") },
 			v1alpha1.ReasonPaused, "Machine ws-1 is paused", true, 2 * time.Minute},
 		"hook": {0, func(s *scope, _ *unstructured.Unstructured) {

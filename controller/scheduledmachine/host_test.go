@@ -216,7 +216,7 @@ func TestHost_AbandonedWhileScheduleIsOpen(t *testing.T) {
 			require.NoError(t, d.management.Update(t.Context(), sm))
 			d.reconcileUntilStable()
 			require.Nil(t, d.machine())
-			require.Contains(t, d.away(), "The machine joins within two minutes after it does")
+			require.Contains(t, d.away(), "The machine joins within two minutes once the host answers")
 		})
 	}
 }

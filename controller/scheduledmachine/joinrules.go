@@ -28,7 +28,7 @@ func (s *scope) joinBan() ban {
 	cluster, replacement := s.sm.Spec.ClusterName, s.condition(v1alpha1.ConditionReplacement)
 	switch {
 	case s.cluster == nil: // Cluster API could not delete a Machine without it
-		return ban{message: "Cluster " + cluster + " does not exist; the Machine is created when it does", keepsMachine: true}
+		return ban{message: "Cluster " + cluster + " does not exist; the Machine is created once the Cluster exists", keepsMachine: true}
 	case s.clusterDeleted():
 		return ban{message: "Cluster " + cluster + " is being deleted; no Machine is created for it"}
 	case s.paused():

@@ -45,7 +45,7 @@ func (r *Reconciler) checkHostClean(ctx context.Context, s *scope) (wait, error)
 			meta.RemoveStatusCondition(conditions, v1alpha1.ConditionHostNotClean)
 			return wait{}, nil
 		}
-		reason, message = v1alpha1.ReasonHostCleansUp, "The clean-up of the host was not complete; it counts as clean after three minutes without a sign of k0s"
+		reason, message = v1alpha1.ReasonHostCleansUp, "The clean-up of the host was not complete; the host is considered clean after three minutes without a sign of k0s"
 	}
 	hostprobe.SetNotClean(s.sm, reason, message, s.now)
 	return wait{until: s.after(hostprobe.Interval)}, nil

@@ -38,7 +38,7 @@ func (s *scope) takesPods(message string) verdict {
 		return no(v1alpha1.ReasonNoNode, "There is no Node")
 	}
 	if obstacle := s.node.Obstacle(); obstacle != "" {
-		return no(obstacle, "The Node takes no new pods, because "+describeObstacle(obstacle))
+		return no(obstacle, "The Node takes no new pods, because "+describeObstacle(s.node.Name, obstacle))
 	}
 	if s.reached(s.agentOverdueAt()) {
 		return no(v1alpha1.ReasonAgentNotArmed, cmp.Or(message, "The Node has no armed agent. The condition AgentReady has the cause"))
@@ -46,7 +46,7 @@ func (s *scope) takesPods(message string) verdict {
 	return yes(v1alpha1.ReasonNodeReady, "")
 }
 
-func describeObstacle(reason string) string {
+func describeObstacle(node, reason string) string {
 	switch reason {
 	case v1alpha1.ReasonDiskPressure:
 		return "its host is short of disk space or inodes. On the host, see: df -h; df -i"
@@ -55,9 +55,9 @@ func describeObstacle(reason string) string {
 	case v1alpha1.ReasonPIDPressure:
 		return "its host is short of process IDs. On the host, see: systemd-cgtop -t"
 	case v1alpha1.ReasonNodeCordoned:
-		return "it is cordoned. To end that, run `kubectl uncordon` in the child cluster"
+		return "it is cordoned. Run `kubectl uncordon " + node + "` in the child cluster"
 	}
-	return "it has the condition " + reason + ". See `kubectl describe node` in the child cluster"
+	return "it has the condition " + reason + ". See `kubectl describe node " + node + "` in the child cluster"
 }
 
 // agentOverdueAt returns from when a Node without an armed agent is not Ready, or the zero time. Each

@@ -57,7 +57,7 @@ func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait,
 	case failed && skipsDeclaredCheck(ctx, s):
 		cause = "The host's firewall must now be tested"
 	case failed && s.machineAge() > tokenLimit:
-		cause = "The join token expires"
+		cause = "The join token is too old"
 	default:
 		return wait{}, nil
 	}
@@ -90,7 +90,7 @@ func (r *Reconciler) replaceBrokenMachine(ctx context.Context, s *scope) (wait, 
 	if s.decision.Action != repair.Replace || s.lacks == "" {
 		return wait{}, nil
 	}
-	remedy := "Read `journalctl -u k0sworker` on the host, and the provider's log. Last state: " + s.machineReady().message
+	remedy := "Read `sudo journalctl -u k0sworker` on the host, and the provider's log. Last state: " + s.machineReady().message
 	if s.lacks == v1alpha1.ReasonAgentNotArmed {
 		remedy = s.condition(v1alpha1.ConditionAgentReady).message
 	}
@@ -108,7 +108,7 @@ func (r *Reconciler) replaceMovedMachine(ctx context.Context, s *scope) (wait, e
 	others, err := childcluster.MachinesOf(ctx, r.Client, childcluster.Key(s.sm))
 	for _, other := range others {
 		if meta.IsStatusConditionTrue(other.Status.Conditions, v1alpha1.ConditionAddressInUse) && addressOf(other) == former {
-			return r.beginReplacement(ctx, s, v1alpha1.ReasonAddressInUse, "The machine has joined at an address that is now that of "+other.Name, "No action is needed")
+			return r.beginReplacement(ctx, s, v1alpha1.ReasonAddressInUse, "The machine has joined at an address that now belongs to "+other.Name, "No action is needed")
 		}
 	}
 	return wait{until: s.after(healthCheckInterval)}, err

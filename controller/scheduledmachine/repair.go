@@ -66,7 +66,8 @@ func setSharedOutage(s *scope) {
 		s.keep(kind)
 	case s.decision.Cause == repair.AgentRollout:
 		s.confirm(kind, v1alpha1.ReasonAgentRollout, "The Node has no armed agent while the agent's DaemonSet is being updated. "+
-			"It is not replaced, so that a broken release stops at maxUnavailable: kubectl -n 5spot-system rollout undo daemonset 5spot-reclaim-agent")
+			"It is not replaced, so that a broken release stops at maxUnavailable. "+
+			"To roll back, run in the child cluster: kubectl -n 5spot-system rollout undo daemonset 5spot-reclaim-agent")
 	case s.decision.Cause == repair.MostNodesDown:
 		s.confirm(kind, v1alpha1.ReasonMostNodesDown, "Most lent Nodes of the cluster are not Ready or have no armed agent, "+
 			"so their machines are replaced one at a time. Check the network, the child cluster's API server, and the registry of the agent's image")

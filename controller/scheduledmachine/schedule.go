@@ -47,7 +47,7 @@ func (r *Reconciler) readProvider(ctx context.Context, s *scope) (wait, error) {
 	case err != nil && answer.Status == nil && s.sm.Spec.IsEnabled():
 		return wait{}, err
 	case err != nil:
-		ctrl.LoggerFrom(ctx).Error(err, "Reading a schedule provider failed; its last answer counts")
+		ctrl.LoggerFrom(ctx).Error(err, "Reading a schedule provider failed; using its last known state")
 		return wait{until: s.after(faultRetryInterval)}, nil
 	case answer.Status.Reason == v1alpha1.ReasonProviderCRDNotInstalled, answer.Status.Reason == v1alpha1.ReasonProviderForbidden,
 		!r.Providers.watch(ctx, schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)):
@@ -77,7 +77,7 @@ func (s *scope) setSpecConditions() {
 		s.set(v1alpha1.ConditionSpotScheduleResolved, no(provider.Reason, provider.Message))
 	}
 	s.setWhileTrue(v1alpha1.ConditionNotActedUpon, s.sm.Spec.Kata != nil, v1alpha1.ReasonKataNotSupported,
-		"spec.kata is not acted upon: no containerd configuration is written to the host. Deliver it with spec.bootstrapSpec, and remove spec.kata")
+		"spec.kata is ignored: no containerd configuration is written to the host. Deliver it with spec.bootstrapSpec, and remove spec.kata")
 	meta.RemoveStatusCondition(&s.sm.Status.Conditions, "ReferencesValid") // of the earlier version in Rust; it would never change
 }
 

@@ -14,7 +14,7 @@ import (
 func TestWaitingToJoin_ReportsStateOfCluster(t *testing.T) {
 	for says, change := range map[string]func(*fixture, *unstructured.Unstructured){
 		"Creating the Machine": func(*fixture, *unstructured.Unstructured) {},
-		"Cluster child does not exist; the Machine is created when it does": func(d *fixture, cluster *unstructured.Unstructured) {
+		"Cluster child does not exist; the Machine is created once the Cluster exists": func(d *fixture, cluster *unstructured.Unstructured) {
 			require.NoError(t, d.management.Delete(t.Context(), cluster))
 		},
 		"Cluster child is being deleted; no Machine is created for it": func(d *fixture, cluster *unstructured.Unstructured) {

@@ -139,7 +139,7 @@ func setWakeRecord(s *scope, record waking.Record) {
 	}
 	var failure, suspension string
 	if record.Kept {
-		suspension = fmt.Sprintf("The host is not woken, because it has refused to join for /etc/5spot/keep. "+
+		suspension = fmt.Sprintf("The host is not woken: it refused to join because /etc/5spot/keep exists. "+
 			"When its owner has deleted that file: kubectl fivespot return %s -n %s", s.sm.Name, s.sm.Namespace)
 	}
 	if record.Failed {

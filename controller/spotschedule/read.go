@@ -64,12 +64,12 @@ func Resolve(ctx context.Context, from client.Reader, sm *v1alpha1.ScheduledMach
 	defer cancel()
 	switch err := from.Get(ctx, client.ObjectKey{Namespace: sm.Namespace, Name: ref.Name}, provider); {
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err) && apierrors.IsUnexpectedServerError(err): // the latter after its removal
-		return r.unresolved(v1alpha1.ReasonProviderCRDNotInstalled, "is of a kind that "+ref.APIVersion+" does not have in this cluster; "+
+		return r.unresolved(v1alpha1.ReasonProviderCRDNotInstalled, "has a kind that this cluster does not serve in "+ref.APIVersion+"; "+
 			"install its CustomResourceDefinition or correct spec.schedule"), nil
 	case apierrors.IsNotFound(err):
 		return r.unresolved(v1alpha1.ReasonProviderNotFound, "does not exist in namespace "+sm.Namespace+"; create it or correct spec.schedule.name"), nil
 	case apierrors.IsForbidden(err):
-		return r.unresolved(v1alpha1.ReasonProviderForbidden, "may not be read; grant get, list and watch on the group "+Group), nil
+		return r.unresolved(v1alpha1.ReasonProviderForbidden, "may not be read; grant the controller get, list and watch on the group "+Group), nil
 	case err != nil:
 		return r.afterError(sm.Status.SpotSchedule), fmt.Errorf("reading %s: %w", r.name, err)
 	case ref.APIVersion == Group+"/v1alpha1" && slices.Contains([]string{"TimeBasedSpotSchedule", "CapitalMarketsSchedule"}, ref.Kind):
@@ -118,12 +118,12 @@ func (r reading) fromStatus(provider *unstructured.Unstructured) Answer {
 	status, _ := provider.Object["status"].(map[string]any)
 	active, ok := status["active"].(bool)
 	if !ok {
-		return r.unresolved(v1alpha1.ReasonStatusActiveMissing, "has no status.active that is true or false; check its controller")
+		return r.unresolved(v1alpha1.ReasonStatusActiveMissing, "has no boolean status.active; check its controller")
 	}
 	conditions, _ := status["conditions"].([]any)
 	for _, condition := range conditions {
 		if c, _ := condition.(map[string]any); c["type"] == "Ready" && c["status"] != "True" {
-			return r.unresolved(v1alpha1.ReasonProviderNotReady, "has a condition Ready that is not True; check its controller")
+			return r.unresolved(v1alpha1.ReasonProviderNotReady, "is not Ready; check its controller")
 		}
 	}
 	answer := Answer{Schedule: r.own.WithAnswer(active, time.Time{}), Status: r.resolved(active, nil)}
@@ -160,14 +160,14 @@ func (r reading) resolved(active bool, generation *int64) *v1alpha1.SpotSchedule
 }
 
 func (r reading) unresolved(reason, cause string) Answer {
-	status, consequence := r.last, "Without an answer it counts as not active"
+	status, consequence := r.last, "No earlier state is known, so the schedule is treated as not active"
 	switch {
 	case r.ended():
-		consequence = "The last answer has ended, so it counts as not active"
+		consequence = "The last known state has expired, so the schedule is treated as not active"
 	case status.ActiveUntil != nil:
-		consequence = "The last answer counts: active until " + status.ActiveUntil.UTC().Format(time.RFC3339)
+		consequence = "Using the last known state: active until " + status.ActiveUntil.UTC().Format(time.RFC3339)
 	case status.Active != nil:
-		consequence = "The last answer counts: " + describe(*status.Active)
+		consequence = "Using the last known state: " + describe(*status.Active)
 	}
 	status.Resolved, status.Reason, status.Message = false, reason, r.name+" "+cause+". "+consequence
 	return Answer{Schedule: r.lastSchedule(), Status: &status}

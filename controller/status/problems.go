@@ -58,7 +58,7 @@ func (m machine) lostCluster() *Problem {
 	if reachable.Status != metav1.ConditionFalse || !m.lasts(reachable, connectTimeout) {
 		return nil
 	}
-	return problem(v1alpha1.ReasonNotConnected, "the controller does not reach the child cluster", reachable)
+	return problem(v1alpha1.ReasonNotConnected, "the controller cannot reach the child cluster", reachable)
 }
 
 func (m machine) unarmed() *Problem {
@@ -77,7 +77,7 @@ func (m machine) sharedOutage() *Problem {
 	if !m.lasts(m.condition(v1alpha1.ConditionAwaitingNode), ArmingDelay) {
 		return nil // its host has just booted, or its agent is being updated
 	}
-	return problem(outage.Type, "does not work for a cause that others share: "+outage.Reason, outage)
+	return problem(outage.Type, "affected by a shared outage: "+outage.Reason, outage)
 }
 
 // stuck applies the deadline to the condition AwaitingProgress. That condition repeats the message of
@@ -146,7 +146,7 @@ func (m machine) stuckEmergency() *Problem {
 		return isNotRemoved(shutdown)
 	}
 	return isNotRemoved(metav1.Condition{
-		Reason: v1alpha1.ReasonMachineDeleting, Message: "The Machine still exists after its emergency removal. See: kubectl describe machine NAME",
+		Reason: v1alpha1.ReasonMachineDeleting, Message: "The Machine still exists after its emergency removal. See: kubectl -n NAMESPACE describe machine NAME",
 	})
 }
 
@@ -181,7 +181,7 @@ func (m machine) unresolved() *Problem {
 	if resolved.Status != metav1.ConditionFalse || !m.lasts(resolved, providerTimeout) {
 		return nil
 	}
-	return problem(ScheduleUnresolved, "the shared schedule gives no answer", resolved)
+	return problem(ScheduleUnresolved, "the shared schedule cannot be resolved", resolved)
 }
 
 func (m machine) agentProblem(reason string) *Problem {
@@ -194,7 +194,7 @@ func takesNoPods(c metav1.Condition) *Problem {
 }
 
 func isNotRemoved(c metav1.Condition) *Problem {
-	return problem(c.Reason, "its removal does not end: "+c.Reason, c)
+	return problem(c.Reason, "its removal is stuck: "+c.Reason, c)
 }
 
 func problem(reason, summary string, from metav1.Condition) *Problem {

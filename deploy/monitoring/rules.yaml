@@ -29,7 +29,7 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "{{ $value }} owners have waited for their workstations for more than 10 s"
-            description: "Pods run beside their programs. Condition ReclaimWaiting of the ScheduledMachines has the cause."
+            description: "Pods are still running beside the owners' programs. Condition ReclaimWaiting of the ScheduledMachines has the cause."
             runbook_url: docs/on-call.md#fivespotrequestwaiting
         - alert: FiveSpotHostNotClean
           # The other reasons are normal for a host that is switched off.
@@ -81,15 +81,15 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} machines cannot read their shared schedule"
-            description: "They leave when its last answer ends, and do not join again. Condition SpotScheduleResolved of their ScheduledMachines has the cause."
+            description: "They leave when its last known state expires, and do not join again. Condition SpotScheduleResolved of their ScheduledMachines has the cause."
             runbook_url: docs/on-call.md#fivespotscheduleunresolved
         - alert: FiveSpotSharedOutage
           expr: max by (cluster, namespace) (fivespot_shared_outage_machines) > 0
           for: 5m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $value }} machines do not work for a cause that they share"
-            description: "They are replaced one at a time. Condition SharedOutage of their ScheduledMachines has what to check."
+            summary: "{{ $value }} machines are affected by a shared outage"
+            description: "They are replaced one at a time. Condition SharedOutage of their ScheduledMachines says what to check."
             runbook_url: docs/on-call.md#fivespotsharedoutage
         - alert: FiveSpotWakeFailed
           expr: max by (cluster, namespace) (fivespot_wake_failed_machines) > 0
@@ -97,7 +97,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} workstations do not answer after Wake-on-LAN packets"
-            description: "They are not lent, or are woken for nothing. Condition WakeFailed of their ScheduledMachines has what to check."
+            description: "They are not lent, or are woken for nothing. Condition WakeFailed of their ScheduledMachines says what to check."
             runbook_url: docs/on-call.md#fivespotwakefailed
         - alert: FiveSpotSlowRemoval
           expr: >-
@@ -122,7 +122,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "Removals that Nodes request are suspended"
-            description: "Remove the variable FIVESPOT_SUSPEND_EJECT from deployment 5spot-controller when killIfCommands are correct."
+            description: "Remove the variable FIVESPOT_SUSPEND_EJECT from deployment 5spot-controller once spec.killIfCommands is corrected."
             runbook_url: docs/on-call.md#fivespotremovalssuspended
         - alert: FiveSpotPermissionDenied
           expr: max by (cluster, namespace) (increase(fivespot_errors_total{kind="permission"}[15m])) > 0

@@ -84,7 +84,7 @@ func TestDeletedCluster_RemovesMachine(t *testing.T) {
 	active(t, l, sm)
 	kubectl(t, l.Management, "delete cluster deleted -n team-a"+waitFlag)
 	require.Eventually(t, func() bool {
-		return read(t, l, sm).Status.Message == "Cluster deleted does not exist; the Machine is created when it does"
+		return read(t, l, sm).Status.Message == "Cluster deleted does not exist; the Machine is created once the Cluster exists"
 	}, waitTimeout, poll)
 	require.Nil(t, machineOf(t, l, sm.Name))
 }

@@ -71,7 +71,7 @@ func testThisVersion(t *testing.T) {
 
 	t.Log("a reclaim through that kubeconfig, after the provider's kind is removed")
 	sh(t, "kubectl delete crd prices.spotschedules.5spot.finos.org")
-	await(t, sm, "The last answer counts: active", "phase:Active")
+	await(t, sm, "Using the last known state: active", "phase:Active")
 	patch(t, sm, "spec: {afterReclaim: DisableSchedule}")
 	require.NoError(t, annotate(t, shared, "priced", "priced", request[0]))
 	await(t, sm, "phase:Disabled", "spec.enabled is false", "reason:ProviderCRDNotInstalled", "podsDeleted:3", "eventRecordedAt", "later:in-status")

@@ -33,7 +33,7 @@ spec:
       reason: Forbidden
       messageExpression: >-
         "status.reclaim and status.termination can only be written by the controller, not by " + request.userInfo.username +
-        "; to take a machine out, set spec.killSwitch or spec.schedule.enabled"
+        "; to take a machine out, set spec.killSwitch to true or spec.enabled to false"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -173,7 +173,7 @@ tests:
           - exp_labels: {namespace: a, severity: critical}
             exp_annotations:
               summary: 2 owners have waited for their workstations for more than 10 s
-              description: Pods run beside their programs. Condition ReclaimWaiting of the ScheduledMachines has the cause.
+              description: Pods are still running beside the owners' programs. Condition ReclaimWaiting of the ScheduledMachines has the cause.
               runbook_url: docs/on-call.md#fivespotrequestwaiting
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -197,6 +197,6 @@ tests:
         exp_alerts:
           - exp_labels: {namespace: a, severity: warning}
             exp_annotations:
-              summary: 40 machines do not work for a cause that they share
-              description: They are replaced one at a time. Condition SharedOutage of their ScheduledMachines has what to check.
+              summary: 40 machines are affected by a shared outage
+              description: They are replaced one at a time. Condition SharedOutage of their ScheduledMachines says what to check.
               runbook_url: docs/on-call.md#fivespotsharedoutage
