@@ -61,11 +61,11 @@ func storeRequest(ctx context.Context, env Env, o *options, request reclaim.Requ
 
 // printRequest prints the request that the Node carries now, which may be an earlier one.
 func printRequest(env Env, n node.Node, request reclaim.Request) error {
-	there, _ := reclaim.RequestFrom(n.Annotations, env.Clock.Now())
+	stored, _ := reclaim.RequestFrom(n.Annotations, env.Clock.Now())
 	what := "removal requested"
-	if !there.At.Equal(request.At) {
+	if !stored.At.Equal(request.At) {
 		what = "removal was already requested"
 	}
-	_, err := fmt.Fprintf(env.Out, "Node %s: %s (%s)\n%s", n.Name, what, there.Reason, keepHint)
+	_, err := fmt.Fprintf(env.Out, "Node %s: %s (%s)\n%s", n.Name, what, stored.Reason, keepHint)
 	return err
 }

@@ -57,12 +57,12 @@ type Facts struct {
 func Decide(f Facts) Verdict {
 	node := f.Node
 	switch {
-	case !f.known(node.Sight, node.At):
+	case !f.known(node.Presence, node.At):
 		return Verdict{Answer: Wait, Why: "nothing is known of the Node at the moment"}
-	case node.Sight == cluster.Absent && node.At.Sub(node.AbsentSince) < absenceDelay:
+	case node.Presence == cluster.Absent && node.At.Sub(node.AbsentSince) < absenceDelay:
 		return Verdict{Answer: Wait, Why: "there is no such Node; checking again before uninstalling the agent",
 			Again: absenceDelay - node.At.Sub(node.AbsentSince)}
-	case node.Sight == cluster.Absent:
+	case node.Presence == cluster.Absent:
 		return Verdict{Answer: Uninstall, Why: "there is no such Node"}
 	}
 	if mismatch := f.mismatch(); mismatch != "" {
@@ -82,9 +82,9 @@ func (f Facts) wanted() Verdict {
 	switch {
 	case label != reclaim.LabelAgentEnabled:
 		return Verdict{Answer: Uninstall, Why: fmt.Sprintf("the Node's label %s is %q, not %q", reclaim.LabelAgent, label, reclaim.LabelAgentEnabled)}
-	case !f.known(set.Sight, set.At):
+	case !f.known(set.Presence, set.At):
 		return Verdict{Answer: Wait, Why: "nothing is known of the DaemonSet at the moment"}
-	case set.Sight == cluster.Absent:
+	case set.Presence == cluster.Absent:
 		return Verdict{Answer: Uninstall, Why: "there is no DaemonSet of the name in DAEMONSET_NAME in the pod's namespace"}
 	case set.Deleting:
 		return Verdict{Answer: Uninstall, Why: "the DaemonSet is being deleted"}
@@ -94,7 +94,7 @@ func (f Facts) wanted() Verdict {
 	return Verdict{Answer: Keep}
 }
 
-func (f Facts) known(s cluster.Sight, at time.Time) bool {
+func (f Facts) known(s cluster.Presence, at time.Time) bool {
 	return s != cluster.Unknown && f.Now.Sub(at) < maxAge
 }
 

@@ -19,7 +19,7 @@ const (
 
 // node returns the Node as read now.
 func node(change ...func(*cluster.Node)) cluster.Node {
-	n := cluster.Node{Sight: cluster.There, At: now, UID: "uid-1", MachineID: thisMachine,
+	n := cluster.Node{Presence: cluster.Present, At: now, UID: "uid-1", MachineID: thisMachine,
 		Labels: map[string]string{reclaim.LabelAgent: reclaim.LabelAgentEnabled}}
 	for _, c := range change {
 		c(&n)
@@ -39,11 +39,11 @@ func seen(ago time.Duration) func(*cluster.Node) {
 
 // missed returns a Node that has not existed for a time, and was last read lastAsked ago.
 func missed(since, lastAsked time.Duration) cluster.Node {
-	return cluster.Node{Sight: cluster.Absent, At: now.Add(-lastAsked), AbsentSince: now.Add(-since)}
+	return cluster.Node{Presence: cluster.Absent, At: now.Add(-lastAsked), AbsentSince: now.Add(-since)}
 }
 
 func set(change ...func(*cluster.DaemonSet)) cluster.DaemonSet {
-	d := cluster.DaemonSet{Sight: cluster.There, At: now, UID: "set-1",
+	d := cluster.DaemonSet{Presence: cluster.Present, At: now, UID: "set-1",
 		NodeSelector: map[string]string{reclaim.LabelAgent: reclaim.LabelAgentEnabled}}
 	for _, c := range change {
 		c(&d)
@@ -64,7 +64,7 @@ func record(nodeUID, machineID string) *Record {
 
 func TestDecide(t *testing.T) {
 	recorded := record("uid-1", thisMachine)
-	gone := cluster.DaemonSet{Sight: cluster.Absent, At: now}
+	gone := cluster.DaemonSet{Presence: cluster.Absent, At: now}
 	for name, tt := range map[string]struct {
 		node   cluster.Node
 		set    cluster.DaemonSet

@@ -179,9 +179,9 @@ func (s *Sync) config(view cluster.View) ([]byte, error) {
 	m := view.ConfigMap
 	name := reclaim.Namespace + "/" + reclaim.ConfigMapName(s.opts.NodeName)
 	switch {
-	case m.Sight == cluster.Unknown || s.opts.Clock.Since(m.At) >= maxAge:
+	case m.Presence == cluster.Unknown || s.opts.Clock.Since(m.At) >= maxAge:
 		return nil, errors.Join(fmt.Errorf("nothing is known of ConfigMap %s at the moment: the configuration stays as it is", name), view.Fault)
-	case m.Sight == cluster.Absent:
+	case m.Presence == cluster.Absent:
 		return nil, fmt.Errorf("there is no ConfigMap %s: the configuration stays as it is", name)
 	case !m.HasKey:
 		return nil, refuse(ReasonConfigRefused, "ConfigMap %s has no key %s: the configuration stays as it is; add the key", name, reclaim.ConfigKey)

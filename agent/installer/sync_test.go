@@ -69,7 +69,7 @@ type scene struct {
 func newScene(t *testing.T) *scene {
 	s := &scene{machine: newMachine(t), clock: clocktesting.NewFakeClock(now)}
 	s.api = &fakeAPI{changes: make(chan struct{}, 1), view: cluster.View{Node: node(), DaemonSet: set(),
-		ConfigMap: cluster.ConfigMap{Sight: cluster.There, At: now, Text: java, HasKey: true}}}
+		ConfigMap: cluster.ConfigMap{Presence: cluster.Present, At: now, Text: java, HasKey: true}}}
 	s.sync = NewSync(SyncOptions{Installer: s.installer(), Files: s.files, API: s.api, Clock: s.clock,
 		Log: slog.New(slog.NewTextHandler(&s.log, nil)), NodeName: "ws-1"})
 	return s
@@ -124,10 +124,10 @@ func TestSync_RoundCases(t *testing.T) {
 				"poll_interval_ms; the configuration on the host stays as it is until this is corrected", retryInterval, ReasonConfigRefused, java},
 		"a ConfigMap without the key": {func(s *scene) { s.api.view.ConfigMap.HasKey = false },
 			"ConfigMap " + configMap + " has no key reclaim.toml: the configuration stays as it is; add the key", retryInterval, ReasonConfigRefused, java},
-		"no ConfigMap": {func(s *scene) { s.api.view.ConfigMap = cluster.ConfigMap{Sight: cluster.Absent, At: now} },
+		"no ConfigMap": {func(s *scene) { s.api.view.ConfigMap = cluster.ConfigMap{Presence: cluster.Absent, At: now} },
 			"there is no ConfigMap " + configMap + ": the configuration stays as it is", retryInterval, "", java},
 		"the ConfigMap was not readable for 60 s": {func(s *scene) {
-			s.api.view.ConfigMap = cluster.ConfigMap{Sight: cluster.There, At: now.Add(-time.Minute), Text: steam, HasKey: true}
+			s.api.view.ConfigMap = cluster.ConfigMap{Presence: cluster.Present, At: now.Add(-time.Minute), Text: steam, HasKey: true}
 			s.api.view.Fault = errors.New("reading ConfigMap " + configMap + ": forbidden")
 		}, "nothing is known of ConfigMap " + configMap + " at the moment: the configuration stays as it is; reading ConfigMap " + configMap +
 			": forbidden", retryInterval, "", java},

@@ -31,7 +31,7 @@ func TestLink(t *testing.T) {
 		{"the Node of another machine is foreign", refusesAnotherMachine},
 		{"without a machine id the Node is foreign", refusesAMachineWithoutID},
 		{"a changed Node is a conflict", noticesConflicts},
-		{"a denial by an admission policy is reported as forbidden", tellsForbidden},
+		{"a denial by an admission policy is reported as forbidden", reportsForbidden},
 		{"a removed and restored kubeconfig is detected", followsTheKubeconfig},
 		{"a credential that is refused is not an outage", tellsRefusal},
 		{"a rotated certificate is used", followsRotation},
@@ -101,7 +101,7 @@ func noticesConflicts(t *testing.T, c *cluster) {
 	})
 }
 
-func tellsForbidden(t *testing.T, c *cluster) {
+func reportsForbidden(t *testing.T, c *cluster) {
 	l := c.registered(t, "ws-4").link()
 	await(t, l, Present)
 	forbid(t, c)

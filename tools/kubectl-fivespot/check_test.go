@@ -23,7 +23,7 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 		{"an earlier join", hostLacksItsSpec},
 		{"one address twice", nodesShareAnAddress},
 		{"pasted script", movesFromThePastedScript},
-		{"wake address", wakeAddressIsNoBroadcast},
+		{"wake address", wakeAddressIsNotBroadcast},
 		{"few rights", kubeconfigHasFewRights},
 		{"aggregated API", aggregatedAPIFails},
 	} {
@@ -172,7 +172,7 @@ func hostLacksItsSpec(t *testing.T, i *installation) {
 	i.lend(t, "ws-1")
 }
 
-func wakeAddressIsNoBroadcast(t *testing.T, i *installation) {
+func wakeAddressIsNotBroadcast(t *testing.T, i *installation) {
 	const wake = `-n team-a patch sm ws-1 --type=merge -p {"spec":{"wakeOnLAN":{"macAddress":"02:00:00:00:00:01","address":"%s"}}}`
 	kubectl(t, i.Management, fmt.Sprintf(wake, "192.0.2.21"))
 	i.finds(t, `warning waking: spec.wakeOnLAN.address is no broadcast address.* \[ws-1\] => .*`)

@@ -53,39 +53,41 @@ func like(t *testing.T, replacements ...string) string {
 
 func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 	const assets = "Computer,User,Port,IP address,Asset\nWS-2,mmuster,17,ws-2.test,a-2\n"
-	for _, tt := range []struct{ inventory, flags, manifest, notes string }{
-		{assets, "", "user: mmuster", `used: address="IP address" name="Computer" port="Port" ssh-user="User"\n.*"Port" is taken for the SSH port`},
-		{assets, "--ssh-user=lender", "user: mmuster", `"User" is taken for the SSH login.*give --column ssh-user=\n`},
-		{assets, "--ssh-user=lender --column=ssh-user=,port=", `(?s)port: 22\n.*user: lender`, `^.*\n.*not used: \["User" "Port" "Asset"\]\n$`},
-		{assets, "--column=name=asset", "name: a-2", `name="Asset"`},
-		{assets, "--column=port=SSH", "^$", `stdin: no column has the title "SSH" of --column port; choose one of \["Computer" "User"`},
-		{assets, "--column=login=User", "^$", "one of the fields name, address, "},
-		{"FQDN\nws-2.test", "--column=name=FQDN,address=FQDN", "name: ws-2.test", `address="FQDN" name="FQDN"`},
-		{"Room,name,ip\n#REF!,ws-3,ws-3.test\n1,ws-2,ws-2.test", "", "name: ws-2", `stdin:2: comment or row without a host skipped: "#REF! ws-3`},
-		{"name,ip,ssh-user\nws-2,ws-2.test,SvcLend", "", "user: SvcLend", `^.*\n$`},
-		{"name,ip,ssh-user\nws-2,ws-2.test,Admin\nws-3,Admin@ws-3.test", "", "user: admin", `^.*\n.*login "Admin" is used in lower case.*\n$`},
-		{"name,ip,ssh-user\nws-2,ws-2.test,Admin", "--ssh-user=Admin", "user: Admin", `^.*\n$`},
-		{`name,ip,ssh-user` + "\n" + `ws-2,ws-2.test,corp\o'neil$`, "", `user: corp\\o'neil\$`, `^.*\n$`},
-		{"name,ip,ssh-user\nws-2,ws-2.test,ops;$(id)", "", "^$", `stdin:2: "ops;.*" contains shell syntax`},
-		{"", "ws-2 --address=fe80::1%$(id)", "^$", "contains shell syntax"},
-		{"", "ws-2 --address=Lender@ws-2.test", "user: Lender", "^$"},
-		{"", "ws-2 --address=ws-2.test --programs=studio*", `- studio\*`, `Warning: the program "studio\*": .*not as a pattern`},
-		{"", "ws-2 --address=ws-2.test --programs=comm:code,Comm:idea,com.intellij.idea.Main", "- comm:code", "^$"},
-		{"", "ws-2 --address=ws-2.test --programs=COMM:“code”", "- comm:code\n", "^$"},
-		{"", "ws-2 --address=ws-2.test --programs==code", "- =code", `"=code": .*comm:NAME`},
-		{"", "ws-2 --address=ws-2.test --programs=comm:/bin/code", "- comm:/bin/code", `has no '/'.*skips this entry`},
-		{"", "ws-2 --address=ws-2.test --programs=Steam,/opt/IDEA", "- Steam", `^Warning: "Steam" does not match "steam"; .*\n$`},
-		{"", "ws-2 --address=ws-2.test --k0s-version=latest", "vlatest", `Warning: .*"latest" cannot be downloaded`},
-		{"", "ws-2 --address=ws-2.test --k0s-version=1.36", "v1.36", `Warning: .*"1.36" cannot be downloaded`},
-		{"", "ws-2 --address=ws-2.test --cluster-name=", "^$", "without a cluster, give --cluster-name and --k0s-version"},
-		{"", "ws-2 --address=ws-2.test -n='Team-A'", "namespace: team-a", "^$"},
-		{"", "ws-2 --address=ws-2.test --dry-run server", "^$", "write --dry-run=server"},
-		{twoHosts, "--dry-run client", "^$", "write --dry-run=client"},
-		{"", "server --address=ws-2.test", "name: server", "^$"},
+	for name, tt := range map[string]struct{ inventory, flags, manifest, notes string }{
+		"guessed columns":           {assets, "", "user: mmuster", `used: address="IP address" name="Computer" port="Port" ssh-user="User"\n.*"Port" is taken for the SSH port`},
+		"column overrides flag":     {assets, "--ssh-user=lender", "user: mmuster", `"User" is taken for the SSH login.*give --column ssh-user=\n`},
+		"ignored columns":           {assets, "--ssh-user=lender --column=ssh-user=,port=", `(?s)port: 22\n.*user: lender`, `^.*\n.*not used: \["User" "Port" "Asset"\]\n$`},
+		"mapped column":             {assets, "--column=name=asset", "name: a-2", `name="Asset"`},
+		"unknown title":             {assets, "--column=port=SSH", "^$", `stdin: no column has the title "SSH" of --column port; choose one of \["Computer" "User"`},
+		"unknown field":             {assets, "--column=login=User", "^$", "one of the fields name, address, "},
+		"one column for two fields": {"FQDN\nws-2.test", "--column=name=FQDN,address=FQDN", "name: ws-2.test", `address="FQDN" name="FQDN"`},
+		"skipped row":               {"Room,name,ip\n#REF!,ws-3,ws-3.test\n1,ws-2,ws-2.test", "", "name: ws-2", `stdin:2: comment or row without a host skipped: "#REF! ws-3`},
+		"mixed-case login":          {"name,ip,ssh-user\nws-2,ws-2.test,SvcLend", "", "user: SvcLend", `^.*\n$`},
+		"capitalized login":         {"name,ip,ssh-user\nws-2,ws-2.test,Admin\nws-3,Admin@ws-3.test", "", "user: admin", `^.*\n.*login "Admin" is used in lower case.*\n$`},
+		"capitals kept by flag":     {"name,ip,ssh-user\nws-2,ws-2.test,Admin", "--ssh-user=Admin", "user: Admin", `^.*\n$`},
+		"domain login":              {`name,ip,ssh-user` + "\n" + `ws-2,ws-2.test,corp\o'neil$`, "", `user: corp\\o'neil\$`, `^.*\n$`},
+		"shell syntax in login":     {"name,ip,ssh-user\nws-2,ws-2.test,ops;$(id)", "", "^$", `stdin:2: "ops;.*" contains shell syntax`},
+		"shell syntax in address":   {"", "ws-2 --address=fe80::1%$(id)", "^$", "contains shell syntax"},
+		"login in address":          {"", "ws-2 --address=Lender@ws-2.test", "user: Lender", "^$"},
+		"wildcard entry":            {"", "ws-2 --address=ws-2.test --programs=studio*", `- studio\*`, `Warning: the program "studio\*": .*not as a pattern`},
+		"valid entries":             {"", "ws-2 --address=ws-2.test --programs=comm:code,Comm:idea,com.intellij.idea.Main", "- comm:code", "^$"},
+		"typographic quotes":        {"", "ws-2 --address=ws-2.test --programs=COMM:“code”", "- comm:code\n", "^$"},
+		"operator in entry":         {"", "ws-2 --address=ws-2.test --programs==code", "- =code", `"=code": .*comm:NAME`},
+		"path after comm":           {"", "ws-2 --address=ws-2.test --programs=comm:/bin/code", "- comm:/bin/code", `has no '/'.*skips this entry`},
+		"capitalized entry":         {"", "ws-2 --address=ws-2.test --programs=Steam,/opt/IDEA", "- Steam", `^Warning: "Steam" does not match "steam"; .*\n$`},
+		"version latest":            {"", "ws-2 --address=ws-2.test --k0s-version=latest", "vlatest", `Warning: .*"latest" cannot be downloaded`},
+		"incomplete version":        {"", "ws-2 --address=ws-2.test --k0s-version=1.36", "v1.36", `Warning: .*"1.36" cannot be downloaded`},
+		"empty cluster name":        {"", "ws-2 --address=ws-2.test --cluster-name=", "^$", "without a cluster, give --cluster-name and --k0s-version"},
+		"quoted namespace":          {"", "ws-2 --address=ws-2.test -n='Team-A'", "namespace: team-a", "^$"},
+		"dry-run server without =":  {"", "ws-2 --address=ws-2.test --dry-run server", "^$", "write --dry-run=server"},
+		"dry-run client without =":  {twoHosts, "--dry-run client", "^$", "write --dry-run=client"},
+		"machine named server":      {"", "server --address=ws-2.test", "name: server", "^$"},
 	} {
-		manifest, notes := dryRun(t, tt.inventory, strings.Fields(tt.flags+" --ssh-secret=k --timezone=UTC")...)
-		require.Regexp(t, tt.manifest, manifest, "%+v", tt)
-		require.Regexp(t, tt.notes, notes, "%+v", tt)
+		t.Run(name, func(t *testing.T) {
+			manifest, notes := dryRun(t, tt.inventory, strings.Fields(tt.flags+" --ssh-secret=k --timezone=UTC")...)
+			require.Regexp(t, tt.manifest, manifest)
+			require.Regexp(t, tt.notes, notes)
+		})
 	}
 }
 

@@ -57,7 +57,7 @@ func (o *lendOptions) lowerLogins(hosts []inventory.Host) (notes []string) {
 func wakeNotes(hosts []inventory.Host) []string {
 	var names []string
 	for _, host := range hosts {
-		if host.Wake != nil && inventory.IsNoBroadcast(host.Wake.Address, host.Address) {
+		if host.Wake != nil && inventory.IsNotBroadcast(host.Wake.Address, host.Address) {
 			names = append(names, host.Name)
 		}
 	}

@@ -50,7 +50,7 @@ func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 	}
 }
 
-func TestLend_WarnsOfAWakeAddressThatIsNoBroadcast(t *testing.T) {
+func TestLend_WarnsOfAWakeAddressThatIsNotBroadcast(t *testing.T) {
 	for wake, warns := range map[string]bool{
 		"192.0.2.23": true, "192.0.2.23/32": true, "192.0.2.23:7": true, "192.0.2.1": true, "192.0.2.0": true, "192.0.2.254": true,
 		"192.0.2.255": false, "192.0.2.23/24": false, "192.0.2.31": false, "192.0.3.255": false,

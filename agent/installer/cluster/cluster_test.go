@@ -117,7 +117,7 @@ func ownConfig() *corev1.ConfigMap {
 func TestCluster_OnAnAPIServer(t *testing.T) {
 	f := newFixture(t)
 	v := f.read()
-	require.Equal(t, []Sight{Absent, Absent, Absent}, []Sight{v.Node.Sight, v.DaemonSet.Sight, v.ConfigMap.Sight})
+	require.Equal(t, []Presence{Absent, Absent, Absent}, []Presence{v.Node.Presence, v.DaemonSet.Presence, v.ConfigMap.Presence})
 	since := v.Node.AbsentSince
 	v = f.read()
 	require.Equal(t, since, v.Node.AbsentSince, "missed since the first time")
@@ -135,7 +135,7 @@ func TestCluster_OnAnAPIServer(t *testing.T) {
 	require.Equal(t, string(n.UID), v.Node.UID)
 	require.True(t, v.DaemonSet.Selects(v.Node.Labels))
 	require.False(t, v.DaemonSet.Selects(map[string]string{"a": "2"}))
-	require.Equal(t, ConfigMap{Sight: There, At: v.ConfigMap.At, Text: "text", HasKey: true}, v.ConfigMap)
+	require.Equal(t, ConfigMap{Presence: Present, At: v.ConfigMap.At, Text: "text", HasKey: true}, v.ConfigMap)
 
 	f.warnsOnce(n)
 	f.hasTheLastWord(n)
@@ -167,12 +167,12 @@ func (f *fixture) hasTheLastWord(n *corev1.Node) {
 	require.EventuallyWithT(f.t, func(c *assert.CollectT) {
 		v := f.Read(f.t.Context())
 		require.ErrorContains(c, v.Fault, `reading Node ws-1: nodes "ws-1" is forbidden`)
-		require.Equal(c, There, v.Node.Sight)
+		require.Equal(c, Present, v.Node.Presence)
 		require.Empty(c, v.Node.Labels)
-		require.Equal(c, Absent, v.DaemonSet.Sight)
+		require.Equal(c, Absent, v.DaemonSet.Presence)
 	}, waitTimeout, poll)
 	f.remove(n)
-	require.Eventually(f.t, func() bool { return f.Read(f.t.Context()).Node.Sight == Absent }, waitTimeout, poll)
+	require.Eventually(f.t, func() bool { return f.Read(f.t.Context()).Node.Presence == Absent }, waitTimeout, poll)
 }
 
 // awaitWatches waits until both watches have reported a change that was not read by Read.
@@ -205,5 +205,5 @@ func TestCluster_WithoutAnAPIServer(t *testing.T) {
 	require.ErrorContains(t, v.Fault, "reading Node ws-1")
 	require.ErrorContains(t, v.Fault, "reading DaemonSet n/d")
 	require.ErrorContains(t, v.Fault, "reading ConfigMap 5spot-system/reclaim-agent-ws-1")
-	require.Equal(t, Unknown, v.Node.Sight)
+	require.Equal(t, Unknown, v.Node.Presence)
 }

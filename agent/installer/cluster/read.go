@@ -52,7 +52,7 @@ func (c *Cluster) readNode(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("reading Node %s: %w", c.opts.NodeName, err)
 	default:
-		c.view.Node = Node{Sight: There, At: c.opts.Clock.Now(), UID: n.Metadata.UID, Labels: n.Metadata.Labels, MachineID: n.Status.NodeInfo.MachineID}
+		c.view.Node = Node{Presence: Present, At: c.opts.Clock.Now(), UID: n.Metadata.UID, Labels: n.Metadata.Labels, MachineID: n.Status.NodeInfo.MachineID}
 	}
 	return nil
 }
@@ -60,10 +60,10 @@ func (c *Cluster) readNode(ctx context.Context) error {
 func (c *Cluster) setNodeAbsent() {
 	now := c.opts.Clock.Now()
 	since := now
-	if c.view.Node.Sight == Absent {
+	if c.view.Node.Presence == Absent {
 		since = c.view.Node.AbsentSince
 	}
-	c.view.Node = Node{Sight: Absent, At: now, AbsentSince: since}
+	c.view.Node = Node{Presence: Absent, At: now, AbsentSince: since}
 }
 
 func (c *Cluster) readDaemonSet(ctx context.Context) error {
@@ -83,11 +83,11 @@ func (c *Cluster) readDaemonSet(ctx context.Context) error {
 	now := c.opts.Clock.Now()
 	switch {
 	case apiclient.IsAbsent(err):
-		c.view.DaemonSet = DaemonSet{Sight: Absent, At: now}
+		c.view.DaemonSet = DaemonSet{Presence: Absent, At: now}
 	case err != nil:
 		return fmt.Errorf("reading DaemonSet %s/%s: %w", c.opts.Namespace, c.opts.DaemonSet, err)
 	default:
-		c.view.DaemonSet = DaemonSet{Sight: There, At: now, UID: d.Metadata.UID, Generation: d.Metadata.Generation,
+		c.view.DaemonSet = DaemonSet{Presence: Present, At: now, UID: d.Metadata.UID, Generation: d.Metadata.Generation,
 			Deleting: d.Metadata.DeletionTimestamp != nil, NodeSelector: d.Spec.Template.Spec.NodeSelector}
 	}
 	return nil
@@ -103,12 +103,12 @@ func (c *Cluster) readConfigMap(ctx context.Context) error {
 	defer c.mu.Unlock()
 	switch {
 	case apiclient.IsAbsent(err):
-		c.view.ConfigMap = ConfigMap{Sight: Absent, At: c.opts.Clock.Now()}
+		c.view.ConfigMap = ConfigMap{Presence: Absent, At: c.opts.Clock.Now()}
 	case err != nil:
 		return fmt.Errorf("reading ConfigMap %s/%s: %w", reclaim.Namespace, name, err)
 	default:
 		text, has := m.Data[reclaim.ConfigKey]
-		c.view.ConfigMap = ConfigMap{Sight: There, At: c.opts.Clock.Now(), Text: text, HasKey: has}
+		c.view.ConfigMap = ConfigMap{Presence: Present, At: c.opts.Clock.Now(), Text: text, HasKey: has}
 	}
 	return nil
 }

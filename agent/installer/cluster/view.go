@@ -2,21 +2,21 @@ package cluster
 
 import "time"
 
-// Sight is whether an object exists.
-type Sight int
+// Presence records whether an object exists.
+type Presence int
 
 const (
 	// Unknown means that the API server has not answered yet.
-	Unknown Sight = iota
+	Unknown Presence = iota
 	// Absent means that the API server answered that the object does not exist.
 	Absent
-	// There means that the object exists.
-	There
+	// Present means that the object exists.
+	Present
 )
 
 // Node is the last known state of the installer's Node.
 type Node struct {
-	Sight Sight
+	Presence Presence
 	// At is when this state was read.
 	At time.Time
 	// AbsentSince is the time of the first answer that the Node does not exist.
@@ -29,9 +29,9 @@ type Node struct {
 
 // DaemonSet is the last known state of the installer's DaemonSet.
 type DaemonSet struct {
-	Sight Sight
-	At    time.Time
-	UID   string
+	Presence Presence
+	At       time.Time
+	UID      string
 	// Generation changes with its spec, and not with its status.
 	Generation int64
 	// Deleting is true once it has a deletion timestamp.
@@ -43,7 +43,7 @@ type DaemonSet struct {
 // Selects reports whether the DaemonSet's nodeSelector matches a Node with these labels.
 func (d DaemonSet) Selects(labels map[string]string) bool {
 	for key, value := range d.NodeSelector {
-		if got, there := labels[key]; !there || got != value {
+		if got, found := labels[key]; !found || got != value {
 			return false
 		}
 	}
@@ -52,8 +52,8 @@ func (d DaemonSet) Selects(labels map[string]string) bool {
 
 // ConfigMap is the last known state of the Node's ConfigMap.
 type ConfigMap struct {
-	Sight Sight
-	At    time.Time
+	Presence Presence
+	At       time.Time
 	// Text is the value of the key reclaim.toml. HasKey is true if there is such a key.
 	Text   string
 	HasKey bool

@@ -68,7 +68,7 @@ func (c *Cluster) sawNode(m *metav1.PartialObjectMetadata, gone bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known := &c.view.Node
-	if known.Sight != There || known.UID != string(m.UID) {
+	if known.Presence != Present || known.UID != string(m.UID) {
 		return true
 	}
 	if gone {
@@ -86,12 +86,12 @@ func (c *Cluster) sawDaemonSet(m *metav1.PartialObjectMetadata, gone bool) bool 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known := &c.view.DaemonSet
-	if known.Sight != There || known.UID != string(m.UID) {
+	if known.Presence != Present || known.UID != string(m.UID) {
 		return true
 	}
 	known.At = c.opts.Clock.Now()
 	if gone {
-		*known = DaemonSet{Sight: Absent, At: known.At}
+		*known = DaemonSet{Presence: Absent, At: known.At}
 		return true
 	}
 	deleting := m.DeletionTimestamp != nil

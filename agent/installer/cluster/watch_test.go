@@ -18,7 +18,7 @@ import (
 
 // The status of a DaemonSet changes with every pod that becomes ready.
 func TestCluster_IgnoresTheDaemonSetsStatus(t *testing.T) {
-	c := &Cluster{opts: Options{Clock: clock.RealClock{}}, view: View{DaemonSet: DaemonSet{Sight: There, UID: "u", Generation: 3}}}
+	c := &Cluster{opts: Options{Clock: clock.RealClock{}}, view: View{DaemonSet: DaemonSet{Presence: Present, UID: "u", Generation: 3}}}
 	deleted := metav1.Now()
 	for _, row := range []struct {
 		name string
@@ -66,6 +66,6 @@ func TestCluster_IgnoresA404OfAProxy(t *testing.T) {
 	require.NoError(t, err)
 	v := c.Read(t.Context())
 	require.ErrorContains(t, v.Fault, "could not find the requested resource")
-	require.Equal(t, Unknown, v.Node.Sight)
-	require.Equal(t, Unknown, v.DaemonSet.Sight)
+	require.Equal(t, Unknown, v.Node.Presence)
+	require.Equal(t, Unknown, v.DaemonSet.Presence)
 }

@@ -145,7 +145,7 @@ func waking(sm *machine) []Finding {
 	}
 	address, _ := sshOf(sm)
 	host, _, _ := net.SplitHostPort(address)
-	if wake := sm.Spec.WakeOnLAN; wake == nil || !inventory.IsNoBroadcast(wake.Address, host) {
+	if wake := sm.Spec.WakeOnLAN; wake == nil || !inventory.IsNotBroadcast(wake.Address, host) {
 		return nil
 	}
 	return warning("spec.wakeOnLAN.address is no broadcast address, so packets get lost once the host has slept for some minutes",

@@ -38,10 +38,10 @@ func parseWake(f map[string]string, address string) (*v1alpha1.WakeOnLAN, error)
 	return &v1alpha1.WakeOnLAN{MACAddress: mac.String(), Address: ip.String(), Port: number}, nil
 }
 
-// IsNoBroadcast reports whether a wake address is certainly not the broadcast address of a subnet:
+// IsNotBroadcast reports whether a wake address is certainly not the broadcast address of a subnet:
 // it is the host's own, or does not end in two ones. A router delivers a packet for one host only
 // while it has that host's ARP entry, which expires some minutes after the host falls asleep.
-func IsNoBroadcast(wakeAddress, hostAddress string) bool {
+func IsNotBroadcast(wakeAddress, hostAddress string) bool {
 	ip, _ := netip.ParseAddr(wakeAddress)
 	return ip.Is4() && (wakeAddress == hostAddress || ip.As4()[3]&0b11 != 0b11)
 }

@@ -23,7 +23,8 @@ const (
 	mirrorHosts = "/etc/k0s/containerd.d/mirror"
 )
 
-// Sources are where a host gets k0s and images, instead of the Internet. The texts are as typed.
+// Sources are where a host gets k0s and images, instead of the Internet. The values are raw user
+// input.
 type Sources struct {
 	Preinstalled        bool
 	URL, Bundle, Mirror string
