@@ -14,7 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
-const keepHint = "This machine can join again later. To prevent that: sudo touch " + reclaim.KeepPath + "\n"
+const keepHint = "This machine can join again later. To prevent that: " + reclaimer.KeepCommand + "\n"
 
 func reclaimCommand(env Env, o *options) *cobra.Command {
 	return &cobra.Command{
@@ -36,7 +36,7 @@ Ctrl-C.`,
 			request := reclaim.Request{Reason: reclaimer.Manual(reason), At: env.Clock.Now()}
 			n, err := storeRequest(cmd.Context(), env, o, request)
 			if errors.Is(err, reclaimer.ErrLeftToGuard) {
-				_, err = fmt.Fprint(env.Out, "This host removes the cluster itself; see journalctl -t 5spot-guard\n"+keepHint)
+				_, err = fmt.Fprint(env.Out, "This host removes the cluster itself; see sudo journalctl -t 5spot-guard\n"+keepHint)
 				return err
 			}
 			if errors.Is(err, context.Canceled) {

@@ -71,7 +71,7 @@ func Decide(f Facts) Verdict {
 	v := f.wanted()
 	if v.Answer == Uninstall && f.replaced() {
 		return Verdict{Answer: HandsOff, Why: fmt.Sprintf("the agent was installed for a Node of UID %s, and this one is %s (%s): "+
-			"remove it by hand, with `5spot-reclaim-agent uninstall`, or give the Node the label", f.Record.NodeUID, node.UID, v.Why)}
+			"run `sudo 5spot-reclaim-agent uninstall` on this host, or set spec.killIfCommands to keep the agent", f.Record.NodeUID, node.UID, v.Why)}
 	}
 	return v
 }
@@ -105,13 +105,13 @@ const uninitialized = "uninitialized"
 func (f Facts) mismatch() string {
 	switch {
 	case f.MachineID == "" || f.MachineID == uninitialized:
-		return "this host has no unique /etc/machine-id: run systemd-machine-id-setup on it and restart the kubelet"
+		return "this host has no unique /etc/machine-id: run `sudo systemd-machine-id-setup` on it and restart the kubelet"
 	case f.Node.MachineID != f.MachineID:
-		return fmt.Sprintf("the Node has machine id %q and this host has %q: wait until the kubelet has reported its own, or give each host "+
-			"its own /etc/machine-id (systemd-machine-id-setup) and restart the kubelet", f.Node.MachineID, f.MachineID)
+		return fmt.Sprintf("the Node has machine id %q and this host has %q: if this persists, restart the kubelet, "+
+			"and check that no other host uses this Node name", f.Node.MachineID, f.MachineID)
 	case f.Record != nil && f.Record.MachineID != f.MachineID:
 		return fmt.Sprintf("%s was written on a host with machine id %q and this one has %q (a copied disk?): "+
-			"run `5spot-reclaim-agent uninstall` on this host", RecordPath, f.Record.MachineID, f.MachineID)
+			"run `sudo 5spot-reclaim-agent uninstall` on this host", RecordPath, f.Record.MachineID, f.MachineID)
 	}
 	return ""
 }

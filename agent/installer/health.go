@@ -35,7 +35,7 @@ func (i *Installer) Health(ctx context.Context) error {
 	case u.Path != UnitPath:
 		return fmt.Errorf("systemd takes %s from %s: remove that file on this host", systemd.UnitName, u.Path)
 	case u.Active != "active":
-		return pendingError{fmt.Errorf("%s is %s (%s): see `journalctl -u %[1]s` on this host", systemd.UnitName, u.Active, u.Sub)}
+		return pendingError{fmt.Errorf("%s is %s (%s): see `sudo journalctl -u %[1]s` on this host", systemd.UnitName, u.Active, u.Sub)}
 	case i.recent(u.Since):
 		return pendingError{fmt.Errorf("%s has been active for less than %s", systemd.UnitName, stableDelay)}
 	}

@@ -93,7 +93,7 @@ func (i *Installer) Install(ctx context.Context, owner Owner, config []byte) err
 }
 
 func masked() *Refusal {
-	return refuse(ReasonUnitMasked, "%s is masked on this host: run `systemctl unmask %[1]s` there, or %s",
+	return refuse(ReasonUnitMasked, "%s is masked on this host: run `sudo systemctl unmask %[1]s` there, or %s",
 		unitfile.UnitName, optOut)
 }
 
@@ -105,7 +105,7 @@ func (i *Installer) refuseForeignFiles(record *Record) error {
 			return err
 		}
 		if f.Kind == hostfs.Other || f.Kind == hostfs.Regular && record.entry(path) == nil {
-			return refuse(ReasonForeignFile, "%s on this host was not put there by this DaemonSet: move it away (mv %[1]s %[1]s.old), or %s",
+			return refuse(ReasonForeignFile, "%s on this host was not put there by this DaemonSet: move it away (sudo mv %[1]s %[1]s.old), or %s",
 				path, optOut)
 		}
 	}

@@ -149,7 +149,7 @@ func (m *machine) refuses(reason, text string) {
 
 func TestInstall_RefusesAForeignFile(t *testing.T) {
 	text := func(path string) string {
-		return path + " on this host was not put there by this DaemonSet: move it away (mv " + path + " " + path + ".old), or " + optOut
+		return path + " on this host was not put there by this DaemonSet: move it away (sudo mv " + path + " " + path + ".old), or " + optOut
 	}
 	for _, path := range installed() {
 		t.Run(path, func(t *testing.T) {
@@ -171,7 +171,7 @@ func TestInstall_RefusesAForeignFile(t *testing.T) {
 
 func TestInstall_RespectsAMaskedUnit(t *testing.T) {
 	text := "5spot-reclaim-agent.service is masked on this host: run " +
-		"`systemctl unmask 5spot-reclaim-agent.service` there, or " + optOut
+		"`sudo systemctl unmask 5spot-reclaim-agent.service` there, or " + optOut
 	mask := func(m *machine) {
 		m.t.Helper()
 		_ = os.Remove(m.files.Path(UnitPath))
@@ -233,5 +233,5 @@ func TestHealth(t *testing.T) {
 	require.ErrorContains(t, err, "has been active for less than 5s")
 
 	m.systemd.Fail()
-	require.ErrorContains(t, m.installer().Health(t.Context()), "is failed (failed): see `journalctl -u "+unitfile.UnitName+"` on this host")
+	require.ErrorContains(t, m.installer().Health(t.Context()), "is failed (failed): see `sudo journalctl -u "+unitfile.UnitName+"` on this host")
 }

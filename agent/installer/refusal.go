@@ -25,7 +25,7 @@ const (
 )
 
 // optOut is the remedy that always works.
-const optOut = "clear spec.killIfCommands of its ScheduledMachine"
+const optOut = "stop lending the host (set spec.enabled to false in its ScheduledMachine)"
 
 // maxTextBytes limits the text of a Refusal, which may quote a tenant's configuration.
 const maxTextBytes = 1024

@@ -132,10 +132,10 @@ func TestSync_RoundCases(t *testing.T) {
 		}, "nothing is known of ConfigMap " + configMap + " at the moment: the configuration stays as it is; reading ConfigMap " + configMap +
 			": forbidden", retryInterval, "", java},
 		"another machine": {func(s *scene) { s.api.view.Node.MachineID = otherID },
-			`the Node has machine id "` + otherID + `" and this host has "` + thisMachine + `": wait until the kubelet has reported its own, or give ` +
-				"each host its own /etc/machine-id (systemd-machine-id-setup) and restart the kubelet", retryInterval, ReasonOtherMachine, java},
+			`the Node has machine id "` + otherID + `" and this host has "` + thisMachine + `": if this persists, restart the kubelet, ` +
+				"and check that no other host uses this Node name", retryInterval, ReasonOtherMachine, java},
 		"a foreign file": {func(s *scene) { s.foreignUnit() },
-			UnitPath + " on this host was not put there by this DaemonSet: move it away (mv " + UnitPath + " " + UnitPath + ".old), or " + optOut,
+			UnitPath + " on this host was not put there by this DaemonSet: move it away (sudo mv " + UnitPath + " " + UnitPath + ".old), or " + optOut,
 			retryInterval, ReasonForeignFile, java},
 		"the API server has not answered for an hour": {func(s *scene) {
 			s.clock.Step(time.Hour)

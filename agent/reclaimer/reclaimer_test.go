@@ -37,7 +37,7 @@ func TestReclaimer_LogsWhyTheMachineLeavesAndWhenItReturns(t *testing.T) {
 	a.await(Requested)
 	a.turn()
 	require.Regexp(t, `level=WARN msg="this machine leaves its cluster" reason="process-match: java" node=ws-1 match.pid=42 match.comm=java .*`+
-		`returns="at the time in status.reclaim.returnsAt .* to-keep-it="sudo touch /etc/5spot/keep"`, a.logged())
+		`returns="at the time in status.reclaim.returnsAt .* to-keep-it="sudo mkdir -p /etc/5spot && sudo touch /etc/5spot/keep"`, a.logged())
 }
 
 func TestReclaimer_KeepsTheFirstMatch(t *testing.T) {

@@ -67,6 +67,10 @@ func (r *Reclaimer) more() string {
 // oneLine replaces newlines, which would end the field in the sd_notify protocol.
 func oneLine(s string) string { return strings.ReplaceAll(s, "\n", " ") }
 
+// KeepCommand is the shell command with which the owner keeps the machine from joining. It creates
+// the directory, because the host's clean-up removes it.
+const KeepCommand = "sudo mkdir -p /etc/5spot && sudo touch " + reclaim.KeepPath
+
 // logLeaving logs why the machine leaves. The installer removes the agent together with the machine,
 // and only the journal remains for the owner.
 func (r *Reclaimer) logLeaving(reason string) {
@@ -76,5 +80,5 @@ func (r *Reclaimer) logLeaving(reason string) {
 	}
 	r.opts.Log.Warn("this machine leaves its cluster", append(about,
 		"returns", "at the time in status.reclaim.returnsAt of its ScheduledMachine, or when your platform team returns it",
-		"to-keep-it", "sudo touch "+reclaim.KeepPath)...)
+		"to-keep-it", KeepCommand)...)
 }

@@ -81,7 +81,7 @@ func routerNeedsPort8080(t *testing.T, i *installation) {
 			"template: {metadata: {labels: {app: r}}, spec: {containers: [{name: kube-router, image: none, args: [" + args + "]}]}}}"
 	}
 	put(t, i.ChildAdmin, daemonSet("--run-router=true, --metrics-port=8080"))
-	i.finds(t, `warning ports: kube-router of cluster team-a-child needs port 8080 .* => set spec.network.kuberouter.metricsPort to 0 .*`)
+	i.finds(t, `warning ports: kube-router of cluster team-a-child needs port 8080 .* => set spec.network.kuberouter.metricsPort to 0 .*Dedicated.*`)
 
 	const files = `-n team-a patch sm %s --type=merge -p {"spec":{"bootstrapSpec":{"spec":{"files":%s}}}}`
 	const ownNetwork = `[{"path":"/etc/systemd/system/k0sworker.service.d/own.conf","content":"NetworkNamespacePath=/run/own"}]`
@@ -136,11 +136,11 @@ func podsEscapeTheFirewall(t *testing.T, i *installation) {
 
 	put(t, i.ChildAdmin, job(running+", podIP: 10.244.2.5"))
 	remove(t, i.ChildAdmin, router("ws-2", ""))
-	i.finds(t, `warning firewall: pods .* run without kube-router.* \[ws-2\] => use kube-router, .*`)
+	i.finds(t, `warning firewall: pods .* run without kube-router.* \[ws-2\] => use kube-router, or set spec.hostNetworking to Dedicated .*`)
 
 	put(t, i.ChildAdmin, router("ws-2", running))
 	kubectl(t, i.Child, "annotate pod job k8s.v1.cni.cncf.io/networks=lan")
-	i.finds(t, `warning firewall: pods .* have a second network from Multus.* \[ws-2\] => .*`)
+	i.finds(t, `warning firewall: pods .* have a second network from Multus.* \[ws-2\] => .*spec.hostNetworking to Dedicated .*`)
 	kubectl(t, i.Child, "annotate pod job k8s.v1.cni.cncf.io/networks-")
 }
 

@@ -167,7 +167,7 @@ func (p *plugin) outcome(sm *v1alpha1.ScheduledMachine, existed bool, until time
 	at, when := joins(sm, p.now(), p.now())
 	switch {
 	case sm.Status.Reclaim.Holds():
-		return verb + "; a reclaim holds it out: see kubectl fivespot return"
+		return verb + "; on hold after a reclaim: see kubectl fivespot return --help"
 	case until.IsZero() || at == nil:
 		return verb + "; joins " + when
 	case at.After(p.now()):

@@ -119,7 +119,8 @@ func (o *lendOptions) keptNotes(machines []*lend.Machine) []string {
 	if names == nil || o.duration == "" || o.onlyOpens() {
 		return nil
 	}
-	return []string{"Note: only --for applies to " + some(names) + ", because existing machines keep their spec; change it with kubectl edit sm --field-manager=5spot, or in Git."}
+	return []string{"Note: only --for applies to " + some(names) + ", because existing machines keep their spec; change it with kubectl -n " +
+		machines[0].GetNamespace() + " edit sm NAME --field-manager=5spot, or in Git."}
 }
 
 // zoneNotes warns if a host gets a time zone that may not be the user's.

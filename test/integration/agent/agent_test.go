@@ -206,7 +206,7 @@ func asksByHand(l *lent, _ string) {
 	l.await("armed")
 	out, err := l.Ask(l.t.Context(), l.binary, "reclaim", "lunch", "is", "over")
 	require.NoError(l.t, err, out)
-	require.Equal(l.t, "Node "+l.Name+": removal requested (manual: lunch is over)\nThis machine can join again later. To prevent that: sudo touch /etc/5spot/keep\n", out)
+	require.Equal(l.t, "Node "+l.Name+": removal requested (manual: lunch is over)\nThis machine can join again later. To prevent that: sudo mkdir -p /etc/5spot && sudo touch /etc/5spot/keep\n", out)
 	l.await("requested")
 
 	out, err = l.Ask(l.t.Context(), l.binary, "reclaim")

@@ -52,6 +52,15 @@ func childOf(sm *machine) child {
 	return child{sm.Namespace, sm.Spec.ClusterName, *cmp.Or(sm.Spec.KubeconfigSecretRef, &v1alpha1.SecretKeyReference{})}
 }
 
+// nextWithoutSecret returns the next step if the kubeconfig is missing. Cluster API creates only the
+// default Secret.
+func (of child) nextWithoutSecret() string {
+	if of.reference.Name != "" {
+		return "create the Secret, or correct spec.kubeconfigSecretRef"
+	}
+	return "wait for the control plane: clusterctl describe cluster " + word(of.name) + " -n " + of.namespace
+}
+
 func (c *Checker) addChildren(ctx context.Context, report *Report) {
 	found := c.children(ctx)
 	for i := range found {
@@ -123,7 +132,7 @@ func (c *Checker) onChild(ctx context.Context, of child, timeout time.Duration, 
 	secret := &corev1.Secret{}
 	switch err := c.Client.Get(ctx, client.ObjectKey{Namespace: of.namespace, Name: name}, secret); {
 	case apierrors.IsNotFound(err):
-		return failure("the Secret "+name+" does not exist", "wait for the control plane: clusterctl describe cluster")
+		return forExample(failure("the Secret "+name+" does not exist", of.nextWithoutSecret()))
 	case err != nil:
 		return unreadable("kubeconfig Secrets", err)
 	case of.reference.Name == "" && secret.Type != childcluster.SecretType:

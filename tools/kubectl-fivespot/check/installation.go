@@ -101,7 +101,8 @@ func (c *Checker) deployment(ctx context.Context, d *appsv1.Deployment) []Findin
 	case d.Status.ReadyReplicas == 0 && !leads:
 		return failure(state, describe)
 	case suspended:
-		return warning("removals are suspended, so owners cannot reclaim their machines", "unset FIVESPOT_SUSPEND_EJECT and --suspend-eject")
+		return warning("removals are suspended, so owners cannot reclaim their machines",
+			"remove FIVESPOT_SUSPEND_EJECT and --suspend-eject: kubectl -n "+d.Namespace+" edit deployment "+d.Name+" --field-manager=5spot")
 	case d.Status.ReadyReplicas < max(1, *d.Spec.Replicas):
 		return warning(state, describe)
 	case client.IgnoreNotFound(err) != nil:

@@ -26,7 +26,7 @@ type machine = v1alpha1.ScheduledMachine
 
 func (c *Checker) fleet(ctx context.Context, report *Report) {
 	every := func(check func(*machine) []Finding) []Finding {
-		return each(c.machines, func(sm *machine) []Finding { return about(check(sm), c.name(sm.Namespace, sm.Name)) })
+		return each(c.machines, func(sm *machine) []Finding { return about(c.withNamespace(check(sm)), c.name(sm.Namespace, sm.Name)) })
 	}
 	report.add("templates", every(c.templates)...)
 	report.add("ssh-keys", every(func(sm *machine) []Finding { return c.sshKey(ctx, sm) })...)
@@ -80,7 +80,7 @@ func sshOf(sm *machine) (address, secret string) {
 }
 
 func (c *Checker) sshKey(ctx context.Context, sm *machine) []Finding {
-	const create = "kubectl create secret generic NAME --from-file=value=KEY"
+	const create = "kubectl create secret generic SECRET --from-file=value=KEY" + inNamespace
 	address, name := sshOf(sm)
 	if address == "" {
 		return nil
@@ -141,7 +141,7 @@ func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 func waking(sm *machine) []Finding {
 	if sm.Status.WakeSuspension() != "" {
 		return warning("not woken, because the host has refused to join for "+reclaim.KeepPath,
-			"when its owner has deleted that file: kubectl fivespot return NAME")
+			"when its owner has deleted that file: kubectl fivespot return NAME"+inNamespace)
 	}
 	address, _ := sshOf(sm)
 	host, _, _ := net.SplitHostPort(address)
@@ -153,5 +153,5 @@ func waking(sm *machine) []Finding {
 }
 
 func explained(reason string) string {
-	return "kubectl describe sm NAME; docs/on-call.md#" + strings.ToLower(reason)
+	return "kubectl describe sm NAME" + inNamespace + "; docs/on-call.md#" + strings.ToLower(reason)
 }

@@ -25,6 +25,19 @@ func networking(sm *machine) []Finding {
 	return nil
 }
 
+// orDedicated returns the end of a next step that offers a dedicated IP, or "" if the controller
+// would reject that setting for one of the machines.
+func orDedicated(machines ...*machine) string {
+	for _, sm := range machines {
+		changed := *sm
+		changed.Spec.HostNetworking = v1alpha1.HostNetworkingDedicated
+		if k0smotron.ValidateNetworking(&changed) != nil {
+			return ""
+		}
+	}
+	return ", or set spec.hostNetworking to Dedicated (docs/guides/dedicated-ip.md#requirements)"
+}
+
 // addressesInUse returns the internal addresses of a Node. An unresponsive Node has none, because
 // DHCP may have given its last address to another host.
 func addressesInUse(n *corev1.Node) (addresses []netip.Addr) {

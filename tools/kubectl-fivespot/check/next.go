@@ -9,6 +9,21 @@ import (
 // forChild begins a command for a child cluster.
 const forChild = "on it: "
 
+// inNamespace ends a command for a machine. With -A it remains a placeholder, because one finding
+// can cover several namespaces.
+const inNamespace = " -n NAMESPACE"
+
+// withNamespace fills in the checked namespace, which may differ from that of the user's context.
+func (c *Checker) withNamespace(findings []Finding) []Finding {
+	if c.Namespace == "" {
+		return findings
+	}
+	for i, f := range findings {
+		findings[i].Next = strings.ReplaceAll(f.Next, inNamespace, " -n "+c.Namespace)
+	}
+	return findings
+}
+
 // Flag is a flag of kubectl with which the user has chosen the management cluster.
 type Flag struct{ Name, Value string }
 

@@ -82,7 +82,7 @@ func (c cluster) podsOf(ctx context.Context, sm *machine, nodes map[string]node,
 	}
 	found := under("system-pods", c.systemPods(pods.Items, now))
 	if needsFirewall(sm) {
-		found = append(found, under("firewall", c.firewall(n, pods.Items))...)
+		found = append(found, under("firewall", c.firewall(sm, n, pods.Items))...)
 	}
 	return found
 }
@@ -113,7 +113,7 @@ func (c cluster) systemPods(pods []corev1.Pod, now time.Time) (found []Finding) 
 
 // firewall reports pods that the rules of hostIsolation: Full do not cover. They only apply to the bridge
 // of kube-router, whose pods have addresses from the range of their Node.
-func (c cluster) firewall(n node, pods []corev1.Pod) []Finding {
+func (c cluster) firewall(sm *machine, n node, pods []corev1.Pod) []Finding {
 	const effect = ", so they can reach the owner's networks despite hostIsolation: Full"
 	hasRouter := slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
 		return pod.Namespace == metav1.NamespaceSystem && pod.Labels["k8s-app"] == "kube-router"
@@ -122,11 +122,11 @@ func (c cluster) firewall(n node, pods []corev1.Pod) []Finding {
 		switch {
 		case pod.Spec.HostNetwork || pod.Status.PodIP == "" || hasEnded(&pod):
 		case !hasRouter:
-			return warning("pods of "+c.title()+" run without kube-router"+effect, "use kube-router, or set spec.hostIsolation to Files")
+			return warning("pods of "+c.title()+" run without kube-router"+effect, "use kube-router"+orDedicated(sm))
 		case pod.Annotations["k8s.v1.cni.cncf.io/networks"] != "":
-			return warning("pods of "+c.title()+" have a second network from Multus"+effect, "keep such pods off lent Nodes, or set spec.hostIsolation to Files")
+			return warning("pods of "+c.title()+" have a second network from Multus"+effect, "keep such pods off lent Nodes"+orDedicated(sm))
 		case !n.hasAddress(pod.Status.PodIP):
-			return forExample(warning("pods of "+c.title()+" are on another network than kube-router's"+effect+"; see journalctl -t 5spot-protect on the host",
+			return forExample(warning("pods of "+c.title()+" are on another network than kube-router's"+effect+"; see sudo journalctl -t 5spot-protect on the host",
 				c.command("kubectl -n "+word(pod.Namespace)+" delete pod "+word(pod.Name))))
 		}
 	}

@@ -37,5 +37,5 @@ func (c *Checker) PodSecurity(ctx context.Context, sm *v1alpha1.ScheduledMachine
 	case found[0].Next == enforcePodSecurity:
 		return "cluster " + of.name + ": " + found[0].Message + "; " + found[0].Next
 	}
-	return "cluster " + of.name + " could not be checked for Pod Security, without which pods can be root on workstations; run kubectl fivespot check"
+	return "cluster " + of.name + " could not be checked for Pod Security, without which pods can be root on workstations; run kubectl fivespot check -n " + of.namespace
 }

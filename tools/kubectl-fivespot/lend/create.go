@@ -41,7 +41,8 @@ func Validate(ctx context.Context, c client.Client, namespace string, machines [
 		case exists && stored.endpoint() == m.endpoint():
 			m.Model, m.Exists = stored, true
 		case exists:
-			err = fmt.Errorf("%s exists with the address %s; choose another name, or change it with kubectl edit sm --field-manager=5spot, or in Git", m.GetName(), stored.endpoint())
+			err = fmt.Errorf("%s exists with the address %s; choose another name, or change it with kubectl -n %s edit sm %[1]s --field-manager=5spot, or in Git",
+				m.GetName(), stored.endpoint(), m.GetNamespace())
 		case byEndpoint[m.endpoint()] != "":
 			err = m.sameAddress(byEndpoint[m.endpoint()])
 		default:
