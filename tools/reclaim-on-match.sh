@@ -230,23 +230,23 @@ check_match_commands() {
   [[ -n $bare ]] || fault='an empty string would match every process; remove it'
   [[ $bare != */* ]] || fault="a command name has no '/'; give the last part of the path, or use match_argv_substrings"
   [[ ! $bare =~ $MACHINERY && $bare != systemd && $bare != init ]] || fault="always runs on a node, so it can't show that the owner is back; remove it"
-  [[ $bare == "$entry" ]] || doubt='also matches without the quotes and blanks around it; remove them'
+  [[ $bare == "$entry" ]] || doubt='has surrounding quotes or spaces, which are not needed; remove them'
   check_list_syntax
   [[ $bare != [=!]* ]] || doubt='is taken literally, because entries have no operators; give the name alone'
   [[ $bare != *[*?]* && $bare != ^* ]] ||
-    doubt='is compared letter by letter, not as a pattern; give the whole name, or search the arguments for its fixed part'
+    doubt='is matched literally, not as a pattern; give the whole name, or search the arguments for its fixed part'
   [[ $bare != *' -'* && ($bare != *' '* || ${#bare} -le $COMM_BYTES) ]] ||
     doubt='is compared with the name of a program, without arguments; for a command line, use match_argv_substrings'
-  [[ $bare != *[,\;]* ]] || doubt='is one name, not a list; give each program an entry of its own'
+  [[ $bare != *[,\;]* ]] || doubt='is treated as one name, not a list; write each program as a separate entry'
 }
 
 check_match_argv_substrings() {
   [[ -n $entry ]] || fault='an empty string would match every process; remove it'
   check_list_syntax
   [[ $entry != *[*]* && $entry != ^* && $entry != [~]/* ]] ||
-    doubt='is searched for letter by letter, without expanding *, ^ and ~; give only the fixed part'
-  [[ $entry != *[,\;]' '* ]] || doubt='is one text, not a list; give each program an entry of its own'
-  [[ $bare == "$entry" ]] || doubt='is searched for with the quotes and blanks around it; remove them unless the arguments have them'
+    doubt='is matched literally, without expanding *, ^ and ~; give only the fixed part'
+  [[ $entry != *[,\;]' '* ]] || doubt='is treated as one string, not a list; write each program as a separate entry'
+  [[ $bare == "$entry" ]] || doubt='is matched including its surrounding quotes or spaces; remove them unless the arguments contain them'
 }
 
 check_list_syntax() {

@@ -82,7 +82,7 @@ func warnings(c reclaim.Config) []string {
 		w = append(w, "both lists are empty: no process can match")
 	}
 	for _, s := range c.BroadSubstrings() {
-		w = append(w, fmt.Sprintf("match_argv_substrings: %q will match more than programs of that name", s))
+		w = append(w, fmt.Sprintf("match_argv_substrings: %q also matches unrelated processes that have it in their arguments", s))
 	}
 	return w
 }
@@ -92,7 +92,7 @@ func warnings(c reclaim.Config) []string {
 func readConfig(ctx context.Context, env Env, path string) (config.Snapshot, error) {
 	file, err := config.Read(path, func(c reclaim.Config) error { return checkInit(ctx, env, c) })
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("there is no configuration file %s, so no process can match; --config names another file", path)
+		err = fmt.Errorf("there is no configuration file %s, so no process can match; use --config to select another file", path)
 	}
 	if err != nil {
 		return file, &codedError{ExitUsage, err}

@@ -60,7 +60,7 @@ func TestCheck_ListsRunningMatches(t *testing.T) {
 	require.Empty(t, h.err.String())
 	require.Equal(t, []string{
 		path + ": valid, 1 commands, 2 argument substrings (" + hash(h.out.String()) + ")",
-		`warning: match_argv_substrings: "go" will match more than programs of that name`,
+		`warning: match_argv_substrings: "go" also matches unrelated processes that have it in their arguments`,
 		`match: PID 9000042 "java" by match_commands "java"`,
 		`match: PID 9000044 "vi\xff" by match_argv_substrings "com.intellij"`,
 		"running processes that match: 2", "",
@@ -223,7 +223,7 @@ func TestExplain_RefusesAThread(t *testing.T) {
 	require.NoError(t, os.Mkdir(thread, 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(thread, "status"), []byte("Name:\tjava\nTgid:\t42\n"), 0o600))
 	require.Equal(t, ExitFailed, h.run("explain", "--config", h.config(java), "43"))
-	require.Contains(t, h.err.String(), "43 is a thread of process 42: explain that one")
+	require.Contains(t, h.err.String(), "43 is a thread of process 42: run explain with that PID")
 }
 
 func TestConfiguration_ExplainsAMissingFile(t *testing.T) {

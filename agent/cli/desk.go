@@ -17,7 +17,7 @@ func readDesk(ctx context.Context, env Env) desk.Presence {
 	return env.desk().Presence(ctx)
 }
 
-const toleratedNote = "all sessions are locked, so programs that ran at the join do not count until one is unlocked"
+const toleratedNote = "all sessions are locked, so programs that were running when the machine joined are ignored until a session is unlocked"
 
 // deskIsFree decides like the check before a join. The guard asks `check` while the agent has failed.
 func deskIsFree(ctx context.Context, env Env, file config.Snapshot) bool {
@@ -26,9 +26,9 @@ func deskIsFree(ctx context.Context, env Env, file config.Snapshot) bool {
 
 // describeDesk returns what logind reports, and what follows from it.
 func describeDesk(p desk.Presence, lendWhileLocked bool) string {
-	programs, sleep := "listed programs count", "the machine may suspend"
+	programs, sleep := "listed programs trigger a reclaim", "the machine may suspend"
 	if lendWhileLocked && p.State == desk.Locked {
-		programs = "listed programs that ran at the join do not count"
+		programs = "listed programs that were running when the machine joined are ignored"
 	}
 	switch {
 	case p.OnBattery:

@@ -15,7 +15,7 @@ func TestLendWhileLocked_WithoutLogindProgramsCount(t *testing.T) {
 	path := h.config(" " + reclaim.ConfigLendWhileLocked + " \r\n" + java)
 	require.Equal(t, ExitMatch, h.run("check", "--config", path))
 	h.run("status", "--config", path, "--kubeconfig", "/nowhere")
-	require.Regexp(t, `desk: +logind does not answer: .*system_bus_socket.*; listed programs count; the machine may suspend`, h.out.String())
+	require.Regexp(t, `desk: +logind does not answer: .*system_bus_socket.*; listed programs trigger a reclaim; the machine may suspend`, h.out.String())
 	h.run("status", "-o", "json", "--config", path, "--kubeconfig", "/nowhere")
 	require.Contains(t, h.out.String(), `"lendWhileLocked": true`)
 	h.run("status", "-o", "json", "--config", h.config("match_argv_substrings = ['"+reclaim.ConfigLendWhileLocked+"']"), "--kubeconfig", "/nowhere")

@@ -11,12 +11,12 @@ import (
 func TestSync_RequiresAPod(t *testing.T) {
 	h := newHost(t)
 	require.Equal(t, ExitUsage, h.run("sync"))
-	require.Contains(t, h.err.String(), "NODE_NAME and POD_NAMESPACE must be set: sync runs in the pod of the DaemonSet")
+	require.Contains(t, h.err.String(), "NODE_NAME and POD_NAMESPACE must be set: sync must run in the DaemonSet's pod")
 
 	t.Setenv("KUBERNETES_SERVICE_HOST", "") // this test may itself run in a pod
 	h.env.Getenv = func(string) string { return "set" }
 	require.Equal(t, ExitUsage, h.run("sync"))
-	require.Contains(t, h.err.String(), "sync runs in the pod of the DaemonSet, with its ServiceAccount")
+	require.Contains(t, h.err.String(), "sync must run in the DaemonSet's pod, with its ServiceAccount")
 }
 
 func TestSync_Ready(t *testing.T) {

@@ -77,7 +77,7 @@ func readProcess(ctx context.Context, env Env, pid int) (match.Process, error) {
 		return match.Process{}, err
 	}
 	if of := fs.ProcessOf(pid); of != pid {
-		return match.Process{}, fmt.Errorf("%d is a thread of process %d: explain that one", pid, of)
+		return match.Process{}, fmt.Errorf("%d is a thread of process %d: run explain with that PID", pid, of)
 	}
 	r := newReader(env, fs)
 	defer r.Close()

@@ -36,7 +36,7 @@ Ctrl-C.`,
 			request := reclaim.Request{Reason: reclaimer.Manual(reason), At: env.Clock.Now()}
 			n, err := storeRequest(cmd.Context(), env, o, request)
 			if errors.Is(err, reclaimer.ErrLeftToGuard) {
-				_, err = fmt.Fprint(env.Out, "This host removes the cluster itself; see sudo journalctl -t 5spot-guard\n"+keepHint)
+				_, err = fmt.Fprint(env.Out, "The cluster did not accept the request, so this host is stopping the pods itself; see sudo journalctl -t 5spot-guard\n"+keepHint)
 				return err
 			}
 			if errors.Is(err, context.Canceled) {

@@ -182,10 +182,10 @@ func printStatus(out io.Writer, s status) error {
 			row("silent", "no report since %s; see `systemctl status 5spot-reclaim-agent`", a.RenewedAt)
 		}
 		if len(a.AlreadyRunning) > 0 {
-			row("already running", "%q: counts from the next start of such a program", a.AlreadyRunning)
+			row("already running", "%q: triggers a reclaim the next time a matching program starts", a.AlreadyRunning)
 		}
 	} else if s.Node.Standing == node.Present {
-		row("agent", "no state on the Node; is the agent running?")
+		row("agent", "the agent has not reported to the Node; see `systemctl status 5spot-reclaim-agent`")
 	}
 	if r := s.Request; r != nil {
 		row("request", "%s, %s", r.Reason, r.At.Format(time.RFC3339))

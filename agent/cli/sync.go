@@ -69,7 +69,7 @@ func keepInSync(ctx context.Context, env Env, log *slog.Logger) error {
 	// or k0smotron's HAProxy, which may not start before the agent is armed.
 	servers, err := installer.KubeletServers(ctx, hostfs.At(env.Root), systemd.At(env.Root, unitfile.UnitName), node.Kubeconfigs())
 	if err != nil {
-		log.Warn("reading the kubelet's API server failed", "error", err)
+		log.Warn("reading the kubelet's API server address failed", "error", err)
 	}
 	options.Config.Host = cluster.FirstAnswering(ctx, options.Config, append(servers, options.Config.Host))
 	api, err := cluster.Connect(options)
@@ -102,11 +102,11 @@ func clusterOptions(env Env) (cluster.Options, error) {
 		o.DaemonSet = defaultDaemonSet
 	}
 	if o.NodeName == "" || o.Namespace == "" {
-		return o, errors.New("NODE_NAME and POD_NAMESPACE must be set: sync runs in the pod of the DaemonSet, see deploy/node-agent")
+		return o, errors.New("NODE_NAME and POD_NAMESPACE must be set: sync must run in the DaemonSet's pod, see deploy/node-agent")
 	}
 	var err error
 	if o.Config, err = rest.InClusterConfig(); err != nil {
-		return o, fmt.Errorf("sync runs in the pod of the DaemonSet, with its ServiceAccount: %w", err)
+		return o, fmt.Errorf("sync must run in the DaemonSet's pod, with its ServiceAccount: %w", err)
 	}
 	return o, nil
 }

@@ -31,7 +31,7 @@ const (
 )
 
 // ErrNoGuard means that the host has no guard, or one that does not take the signal.
-var ErrNoGuard = errors.New("this host has no guard that takes signals")
+var ErrNoGuard = errors.New("5spot-guard.service is not installed on this host, or is too old to accept requests")
 
 // Guard is the guard of the host with this root directory.
 type Guard struct{ Root string }

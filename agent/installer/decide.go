@@ -58,7 +58,7 @@ func Decide(f Facts) Verdict {
 	node := f.Node
 	switch {
 	case !f.known(node.Presence, node.At):
-		return Verdict{Answer: Wait, Why: "nothing is known of the Node at the moment"}
+		return Verdict{Answer: Wait, Why: "the Node's state is unknown"}
 	case node.Presence == cluster.Absent && node.At.Sub(node.AbsentSince) < absenceDelay:
 		return Verdict{Answer: Wait, Why: "there is no such Node; checking again before uninstalling the agent",
 			Again: absenceDelay - node.At.Sub(node.AbsentSince)}
@@ -70,7 +70,7 @@ func Decide(f Facts) Verdict {
 	}
 	v := f.wanted()
 	if v.Answer == Uninstall && f.replaced() {
-		return Verdict{Answer: HandsOff, Why: fmt.Sprintf("the agent was installed for a Node of UID %s, and this one is %s (%s): "+
+		return Verdict{Answer: HandsOff, Why: fmt.Sprintf("the agent was installed for a Node with UID %s, but the current Node has UID %s (%s): "+
 			"run `sudo 5spot-reclaim-agent uninstall` on this host, or set spec.killIfCommands to keep the agent", f.Record.NodeUID, node.UID, v.Why)}
 	}
 	return v
@@ -83,9 +83,9 @@ func (f Facts) wanted() Verdict {
 	case label != reclaim.LabelAgentEnabled:
 		return Verdict{Answer: Uninstall, Why: fmt.Sprintf("the Node's label %s is %q, not %q", reclaim.LabelAgent, label, reclaim.LabelAgentEnabled)}
 	case !f.known(set.Presence, set.At):
-		return Verdict{Answer: Wait, Why: "nothing is known of the DaemonSet at the moment"}
+		return Verdict{Answer: Wait, Why: "the DaemonSet's state is unknown"}
 	case set.Presence == cluster.Absent:
-		return Verdict{Answer: Uninstall, Why: "there is no DaemonSet of the name in DAEMONSET_NAME in the pod's namespace"}
+		return Verdict{Answer: Uninstall, Why: "the DaemonSet named by DAEMONSET_NAME does not exist in the pod's namespace"}
 	case set.Deleting:
 		return Verdict{Answer: Uninstall, Why: "the DaemonSet is being deleted"}
 	case !set.Selects(f.Node.Labels):

@@ -192,10 +192,10 @@ func TestInstall_RespectsAMaskedUnit(t *testing.T) {
 func TestInstall_RefusesAnUnknownRecord(t *testing.T) {
 	m := installedMachine(t)
 	m.write(RecordPath, `{"schema": 2}`)
-	m.refuses(ReasonForeignFile, "/var/lib/5spot-reclaim-agent/installed.json is not understood (schema 2, want 1): use the version that wrote it, "+
+	m.refuses(ReasonForeignFile, "cannot parse /var/lib/5spot-reclaim-agent/installed.json (schema 2, want 1): use the agent version that wrote it, "+
 		"or remove the agent by hand (/usr/local/bin/5spot-reclaim-agent, /etc/systemd/system/5spot-reclaim-agent.service) and then this file")
 	_, err := m.installer().Uninstall(t.Context())
-	require.ErrorContains(t, err, "is not understood")
+	require.ErrorContains(t, err, "cannot parse")
 }
 
 func TestInstall_RefusesAnUnsuitableHost(t *testing.T) {

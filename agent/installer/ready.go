@@ -37,7 +37,7 @@ func Ready(files Files, now time.Time) error {
 	case err != nil:
 		return err
 	case now.Sub(f.Written).Abs() > readyTimeout:
-		return fmt.Errorf("the installer has not reported since %s: it hangs", f.Written.UTC().Format(time.RFC3339))
+		return fmt.Errorf("the installer has not reported since %s and seems to hang: delete this pod", f.Written.UTC().Format(time.RFC3339))
 	case len(text) > 0:
 		return errors.New(strings.TrimSuffix(string(text), "\n"))
 	}

@@ -85,7 +85,7 @@ func readRecord(files Files) (*Record, error) {
 }
 
 func badRecord(why error) *Refusal {
-	return refuse(ReasonForeignFile, "%s is not understood (%v): use the version that wrote it, or remove the agent by hand (%s, %s) "+
+	return refuse(ReasonForeignFile, "cannot parse %s (%v): use the agent version that wrote it, or remove the agent by hand (%s, %s) "+
 		"and then this file", RecordPath, why, ProgramPath, UnitPath)
 }
 

@@ -180,7 +180,7 @@ func (s *Sync) config(view cluster.View) ([]byte, error) {
 	name := reclaim.Namespace + "/" + reclaim.ConfigMapName(s.opts.NodeName)
 	switch {
 	case m.Presence == cluster.Unknown || s.opts.Clock.Since(m.At) >= maxAge:
-		return nil, errors.Join(fmt.Errorf("nothing is known of ConfigMap %s at the moment: the configuration stays as it is", name), view.Fault)
+		return nil, errors.Join(fmt.Errorf("the state of ConfigMap %s is unknown: the configuration stays as it is", name), view.Fault)
 	case m.Presence == cluster.Absent:
 		return nil, fmt.Errorf("there is no ConfigMap %s: the configuration stays as it is", name)
 	case !m.HasKey:

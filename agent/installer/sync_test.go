@@ -103,7 +103,7 @@ func TestReady_RequiresFiveSecondsOfActivity(t *testing.T) {
 	s.anHourLater()
 	require.Equal(t, syncInterval, s.sync.round(t.Context()))
 	require.NoError(t, s.ready())
-	require.ErrorContains(t, Ready(s.files, time.Now().Add(3*time.Minute)), "it hangs")
+	require.ErrorContains(t, Ready(s.files, time.Now().Add(3*time.Minute)), "seems to hang")
 	require.Empty(t, s.api.warned)
 }
 
@@ -129,7 +129,7 @@ func TestSync_RoundCases(t *testing.T) {
 		"the ConfigMap was not readable for 60 s": {func(s *scene) {
 			s.api.view.ConfigMap = cluster.ConfigMap{Presence: cluster.Present, At: now.Add(-time.Minute), Text: steam, HasKey: true}
 			s.api.view.Fault = errors.New("reading ConfigMap " + configMap + ": forbidden")
-		}, "nothing is known of ConfigMap " + configMap + " at the moment: the configuration stays as it is; reading ConfigMap " + configMap +
+		}, "the state of ConfigMap " + configMap + " is unknown: the configuration stays as it is; reading ConfigMap " + configMap +
 			": forbidden", retryInterval, "", java},
 		"another machine": {func(s *scene) { s.api.view.Node.MachineID = otherID },
 			`the Node has machine id "` + otherID + `" and this host has "` + thisMachine + `": if this persists, restart the kubelet, ` +
@@ -140,7 +140,7 @@ func TestSync_RoundCases(t *testing.T) {
 		"the API server has not answered for an hour": {func(s *scene) {
 			s.clock.Step(time.Hour)
 			s.api.view.Fault = errors.New("reading Node ws-1: connection refused")
-		}, "nothing is known of the Node at the moment; reading Node ws-1: connection refused", retryInterval, "", java},
+		}, "the Node's state is unknown; reading Node ws-1: connection refused", retryInterval, "", java},
 		"a Node that was absent once": {func(s *scene) { s.api.view.Node = missed(time.Second, 0) },
 			"there is no such Node; checking again before uninstalling the agent", 4 * time.Second, "", java},
 		"the label is gone": {func(s *scene) { s.api.view.Node.Labels = nil },

@@ -97,7 +97,7 @@ func clientCertificate(config *rest.Config) (*x509.Certificate, error) {
 	for {
 		var block *pem.Block
 		if block, data = pem.Decode(data); block == nil {
-			return nil, errors.New("the client certificate holds no PEM block CERTIFICATE")
+			return nil, errors.New("the client certificate has no PEM block of type CERTIFICATE")
 		}
 		if block.Type == "CERTIFICATE" { // the kubelet keeps certificate and key in one file
 			return x509.ParseCertificate(block.Bytes)

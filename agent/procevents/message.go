@@ -64,7 +64,7 @@ func decode(b []byte) (event, error) {
 		tgid, err = union(data, 4)
 		e.tgid = int(tgid)
 		if err == nil && (tgid == 0 || tgid > maxPID) {
-			err = fmt.Errorf("process event: %d is no process id", tgid)
+			err = fmt.Errorf("process event: %d is not a process id", tgid)
 		}
 	}
 	return e, err
@@ -83,7 +83,7 @@ func payload(b []byte) (data []byte, ack uint32, err error) {
 		return nil, 0, fmt.Errorf("process event: netlink type %d, want %d", t, typeDone)
 	}
 	if idx, val := ne.Uint32(b[cnAt:]), ne.Uint32(b[cnAt+4:]); idx != idxProc || val != valProc {
-		return nil, 0, fmt.Errorf("connector message %d.%d is no process event", idx, val)
+		return nil, 0, fmt.Errorf("connector message %d.%d is not a process event", idx, val)
 	}
 	n := int(ne.Uint16(b[cnAt+16:]))
 	if n < eventBytes || n > int(ne.Uint32(b))-headerBytes {

@@ -94,8 +94,8 @@ func TestDecode_Refuses(t *testing.T) {
 		"an exec without its process":    {changed(cnAt+16, 20, 0), "cut off before byte 20"},
 		"an error of netlink":            {changed(4, 2, 0), "netlink type 2"},
 		"another user of the connector":  {changed(cnAt, 9, 0, 0, 0), "connector message 9.1"},
-		"process 0":                      {execEvent(0), "0 is no process id"},
-		"a process beyond the limit":     {execEvent(1<<22 + 1), "4194305 is no process id"},
+		"process 0":                      {execEvent(0), "0 is not a process id"},
+		"a process beyond the limit":     {execEvent(1<<22 + 1), "4194305 is not a process id"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := decode(tt.in)

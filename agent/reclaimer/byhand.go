@@ -30,7 +30,7 @@ func ByHand(command context.Context, link Node, guard Guard, request reclaim.Req
 		if guard.Vetoed() || guard.Signal(ctx, request.Reason) != nil {
 			return false
 		}
-		log("the request is not stored, so this host ends the cluster's pods itself")
+		log("the request could not be written to the Node, so this host is stopping the pods itself")
 		time.AfterFunc(lateStoreTimeout, cancel)
 		return true
 	})

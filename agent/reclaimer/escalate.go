@@ -36,10 +36,10 @@ func (r *Reclaimer) reportDeletion(deleted node.Node) {
 		return
 	}
 	if err := r.opts.Guard.NodeDeleted(deleted.UID); err != nil {
-		r.opts.Log.Info("the Node is deleted, and the clean-up of the host ends its pods", "guard", err)
+		r.opts.Log.Info("the Node was deleted, and the host's clean-up will stop its pods", "guard", err)
 		return
 	}
-	r.opts.Log.Info("the Node is deleted, so the guard ends its pods")
+	r.opts.Log.Info("the Node was deleted, so 5spot-guard.service is stopping its pods")
 }
 
 // escalate runs one timer for as long as a request is open, stored or not. The deletion of the Node
@@ -71,7 +71,7 @@ func (r *Reclaimer) updateVeto() {
 	}
 	r.vetoed = vetoed
 	if err := r.opts.Guard.SetVeto(vetoed); err != nil {
-		r.opts.Log.Warn("storing the controller's veto failed", "error", err)
+		r.opts.Log.Warn("recording whether the controller forbids a local removal failed", "error", err)
 	}
 }
 

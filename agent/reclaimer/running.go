@@ -55,7 +55,7 @@ func (r *Reclaimer) onRecord(next watch.Record) {
 	r.tolerating, r.returned = len(next.Tolerated) > 0, ""
 	r.opts.Record.Save(r.record)
 	if now := r.alreadyRunning(); len(now) > 0 && !slices.Equal(before, now) {
-		r.opts.Log.Info("programs of new entries already run, they count from their next start", "entries", now)
+		r.opts.Log.Info("newly listed programs are already running, and will trigger a reclaim when they next start", "entries", now)
 	}
 }
 

@@ -40,7 +40,7 @@ func TestReclaimer_ReportsRunningProgramsOfANewEntry(t *testing.T) {
 	want := stateWith(bothConfig, `,"alreadyRunning":["idea"]`)
 	require.Eventually(t, func() bool { return a.stateWithoutTime() == want }, waitTimeout, time.Millisecond)
 	require.Empty(t, a.requests())
-	require.Contains(t, a.status(), `already running, counts from its next start: ["idea"]`)
+	require.Contains(t, a.status(), `already running, triggers a reclaim at its next start: ["idea"]`)
 	require.Contains(t, a.logged(), "entries=[idea]")
 	require.Equal(t, &ideaRunning, a.saved())
 

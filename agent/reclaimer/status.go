@@ -31,10 +31,10 @@ func (r *Reclaimer) line() string {
 		parts = append(parts, r.modeText())
 	}
 	if entries := r.alreadyRunning(); len(entries) > 0 {
-		parts = append(parts, fmt.Sprintf("already running, counts from its next start: %q", reclaim.ShortEntries(entries)))
+		parts = append(parts, fmt.Sprintf("already running, triggers a reclaim at its next start: %q", reclaim.ShortEntries(entries)))
 	}
 	if r.tolerating {
-		parts = append(parts, "tolerates running programs until the desk is unlocked")
+		parts = append(parts, "ignoring running programs until the screen is unlocked")
 	}
 	if r.view.Node.Name != "" {
 		parts = append(parts, "Node "+r.view.Node.Name)

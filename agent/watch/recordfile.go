@@ -31,7 +31,7 @@ func (f RecordFile) Load() *Record {
 		err = json.Unmarshal(text, &r)
 	}
 	if err != nil {
-		f.Log.Warn("reading the record of the last run failed, programs that already run count", "error", err)
+		f.Log.Warn("reading the agent's saved state failed, running programs will trigger a reclaim", "error", err)
 		return nil
 	}
 	return &r
@@ -43,7 +43,7 @@ func (f RecordFile) Save(r *Record) {
 		return
 	}
 	if err := f.save(r); err != nil {
-		f.Log.Warn("writing the record for the next run failed", "error", err)
+		f.Log.Warn("saving the agent's state for its next start failed", "error", err)
 	}
 }
 

@@ -196,7 +196,7 @@ func TestRecordFile(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(f.Path, []byte("{"), 0o600))
 	require.Nil(t, f.Load())
-	require.Contains(t, log.String(), "reading the record of the last run failed")
+	require.Contains(t, log.String(), "reading the agent's saved state failed")
 	RecordFile{}.Save(&want)
 	require.Nil(t, RecordFile{}.Load())
 }

@@ -140,17 +140,17 @@ func hasListSyntax(s string) bool {
 func doubtCommand(s string) string {
 	switch bare := Bare(s); {
 	case strings.ContainsAny(bare, ",;"):
-		return "is one name, not a list; give each program an entry of its own"
+		return "is treated as one name, not a list; write each program as a separate entry"
 	case isCommandLine(bare):
 		return "is compared with the name of a program, without arguments; for a command line, use " + keySubstrings
 	case strings.ContainsAny(bare, "*?") || strings.HasPrefix(bare, "^"):
-		return "is compared letter by letter, not as a pattern; give the whole name, or search the arguments for its fixed part"
+		return "is matched literally, not as a pattern; give the whole name, or search the arguments for its fixed part"
 	case strings.HasPrefix(bare, "=") || strings.HasPrefix(bare, "!"):
 		return "is taken literally, because entries have no operators; give the name alone"
 	case hasListSyntax(bare):
 		return doubtListSyntax
 	case bare != s:
-		return "also matches without the quotes and blanks around it; remove them"
+		return "has surrounding quotes or spaces, which are not needed; remove them"
 	}
 	return ""
 }
@@ -164,11 +164,11 @@ func isCommandLine(name string) bool {
 func doubtSubstring(s string) string {
 	switch {
 	case Bare(s) != s:
-		return "is searched for with the quotes and blanks around it; remove them unless the arguments have them"
+		return "is matched including its surrounding quotes or spaces; remove them unless the arguments contain them"
 	case strings.Contains(s, ", ") || strings.Contains(s, "; "):
-		return "is one text, not a list; give each program an entry of its own"
+		return "is treated as one string, not a list; write each program as a separate entry"
 	case strings.Contains(s, "*") || strings.HasPrefix(s, "^") || strings.HasPrefix(s, "~/"):
-		return "is searched for letter by letter, without expanding *, ^ and ~; give only the fixed part"
+		return "is matched literally, without expanding *, ^ and ~; give only the fixed part"
 	case hasListSyntax(s):
 		return doubtListSyntax
 	}

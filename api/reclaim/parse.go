@@ -152,7 +152,7 @@ func (l *loader) setStrings(v *unstable.Node, key string, at *unstable.Node) err
 			at = n
 		}
 		if n.Kind != unstable.String {
-			return l.errorAt(at, "%s: every entry is a string in quotes, for example [\"java\"]", key)
+			return l.errorAt(at, "%s: every entry must be a quoted string, for example [\"java\"]", key)
 		}
 		l.addEntry(key, string(n.Data), at)
 	}

@@ -76,7 +76,7 @@ func TestParse_RefusesWithFileLineAndKey(t *testing.T) {
 		"dotted key":         {"a.b = 1", `f.toml:1: unknown key "a.b"`},
 		"table":              {"\n[match_commands]\na = 1", "f.toml:2: a table is not expected"},
 		"string for array":   {"match_commands = 'java'", "f.toml:1: match_commands: want an array"},
-		"number in array":    {"match_commands = ['java',\n 1]", "match_commands: every entry is a string"},
+		"number in array":    {"match_commands = ['java',\n 1]", "match_commands: every entry must be a quoted string"},
 		"empty string":       {"match_argv_substrings = [\n\n '']", "f.toml:3: match_argv_substrings: \"\": an empty string"},
 		"slash in command":   {"match_commands = ['/usr/bin/java']", "f.toml:1: match_commands: \"/usr/bin/java\": a command name has no '/'"},
 		"newline in command": {`match_commands = ["a\nb"]`, "f.toml:1: match_commands: \"a\\nb\": an entry is one line"},

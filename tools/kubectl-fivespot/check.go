@@ -104,6 +104,6 @@ func writeBundle(cmd *cobra.Command, checker *check.Checker, report check.Report
 	if err := os.WriteFile(path, bundle.Bytes(), 0o600); err != nil {
 		return fmt.Errorf("--bundle: %w", err)
 	}
-	cmd.PrintErrf("Wrote %s. It has addresses and reclaims: read it before you share it.\n", path)
+	cmd.PrintErrf("Wrote %s. It contains host addresses and reclaim times: review it before you share it.\n", path)
 	return nil
 }

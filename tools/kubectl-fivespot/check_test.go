@@ -107,7 +107,7 @@ func dnsFails(t *testing.T, i *installation) {
 	i.finds(t)
 
 	put(t, i.ChildAdmin, dns("", "conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable}]"))
-	i.finds(t, `warning dns: .*no running DNS: no Node accepts it .* => on it: kubectl -n kube-system describe pod coredns-1`)
+	i.finds(t, `warning dns: .*no running DNS: the pod cannot be scheduled .* => on it: kubectl -n kube-system describe pod coredns-1`)
 
 	kubectl(t, i.Child, fmt.Sprintf(nodesAre, "Unknown"))
 	i.finds(t) // by day, no pod needs it
@@ -128,7 +128,7 @@ func podsEscapeTheFirewall(t *testing.T, i *installation) {
 	i.finds(t)
 
 	put(t, i.ChildAdmin, job(running+", podIP: 10.88.0.5"))
-	i.finds(t, `warning firewall: pods of cluster team-a-child are on another network than kube-router's.* \[ws-2\] => on it: kubectl -n default delete pod job`)
+	i.finds(t, `warning firewall: pods of cluster team-a-child are outside kube-router's network.* \[ws-2\] => on it: kubectl -n default delete pod job`)
 
 	kubectl(t, i.Management, fmt.Sprintf(isolation, "Files"))
 	i.finds(t)
@@ -158,15 +158,15 @@ func hostLacksItsSpec(t *testing.T, i *installation) {
 
 	// As 1.2.0 has joined it.
 	kubectl(t, i.Management, "-n team-a annotate machine ws-1 5spot.finos.org/join-spec-", fmt.Sprintf(data, `reserve\u00208Gi\npriority\u0020idle\n`))
-	i.finds(t, `warning isolation: the lent host lacks spec.hostIsolation, because an earlier controller has joined it.* \[ws-1\] => kubectl -n team-a edit sm ws-1 .*`)
+	i.finds(t, `warning isolation: the lent host lacks spec.hostIsolation, because the host joined under an older controller.* \[ws-1\] => kubectl -n team-a edit sm ws-1 .*`)
 	out, _ := i.run(t, "check", "-n=team-a", "--probe-hosts=false")
 	require.NotContains(t, out, "files are hidden")
 
 	kubectl(t, i.Management, fmt.Sprintf(data, ""))
-	i.finds(t, `warning isolation: the lent host lacks spec.hostIsolation, spec.hostPriority, spec.memoryReserve, because an earlier .*`)
+	i.finds(t, `warning isolation: the lent host lacks spec.hostIsolation, spec.hostPriority, spec.memoryReserve, because the host joined under an older .*`)
 
 	kubectl(t, i.Management, "-n team-a delete k0sworkerconfig ws-1")
-	i.finds(t, `warning isolation: the lent host lacks spec.hostIsolation, because an earlier .*`)
+	i.finds(t, `warning isolation: the lent host lacks spec.hostIsolation, because the host joined under an older .*`)
 
 	kubectl(t, i.Management, "-n team-a delete machine,sm ws-1")
 	i.lend(t, "ws-1")
@@ -175,7 +175,7 @@ func hostLacksItsSpec(t *testing.T, i *installation) {
 func wakeAddressIsNotBroadcast(t *testing.T, i *installation) {
 	const wake = `-n team-a patch sm ws-1 --type=merge -p {"spec":{"wakeOnLAN":{"macAddress":"02:00:00:00:00:01","address":"%s"}}}`
 	kubectl(t, i.Management, fmt.Sprintf(wake, "192.0.2.21"))
-	i.finds(t, `warning waking: spec.wakeOnLAN.address is no broadcast address.* \[ws-1\] => .*`)
+	i.finds(t, `warning waking: spec.wakeOnLAN.address is not a broadcast address.* \[ws-1\] => .*`)
 	kubectl(t, i.Management, fmt.Sprintf(wake, "192.0.2.255"))
 }
 

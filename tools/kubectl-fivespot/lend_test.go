@@ -120,7 +120,7 @@ func TestLend_CreatesNothingAfterMistakeOrDryRun(t *testing.T) {
 		from("WS-2,ws-3.test"):                        ":3: ws-2 is listed twice",
 		from("ws-1,ws-3.test"):                        ":3: ws-1 exists with the address",
 		from("") + " --ssh-secret=typo":               "the Secret typo of ws-2 does not exist",
-		from("") + " --ssh-key=" + file(t, "a diary"): "no SSH private key",
+		from("") + " --ssh-key=" + file(t, "a diary"): "not an SSH private key",
 		from("") + " --user=admin":                    "use --ssh-user",
 		from("") + " --dry-run=server":                "DRY RUN",
 		from("") + " --dry-run=client -o=yaml":        "address: ws-2.test",

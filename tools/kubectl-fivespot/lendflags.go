@@ -118,7 +118,7 @@ func (o *lendOptions) check(names []string) error {
 func (o *lendOptions) checkNames(names []string) error {
 	switch {
 	case len(names) > 1:
-		return fmt.Errorf("%q is a second name; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from", names[1])
+		return fmt.Errorf("unexpected second name %q; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from", names[1])
 	case o.from != "" && (len(names) > 0 || *o.host[inventory.Address] != ""):
 		return errors.New("--from cannot be combined with a name or --address; add the host to the inventory")
 	case o.from == "" && len(names) != 1:
@@ -164,7 +164,7 @@ func (o *lendOptions) until(now time.Time) (time.Time, error) {
 	})
 	duration, _ := time.ParseDuration(inHours) // 0 after an error
 	if duration < time.Minute || duration > openLimit {
-		return time.Time{}, fmt.Errorf("--for %s: give a time from 1m to 7d, for example 1h", o.duration)
+		return time.Time{}, fmt.Errorf("--for %s: give a duration from 1m to 7d, for example 1h", o.duration)
 	}
 	return now.Add(duration), nil
 }
@@ -177,9 +177,9 @@ func (o *lendOptions) hosts(cmd *cobra.Command, names []string) (inventory.Inven
 	}
 	switch {
 	case o.from != "" && fields[inventory.MAC] != "":
-		return inventory.Inventory{}, errors.New("--mac-address fits one host; add a column mac-address to the inventory")
+		return inventory.Inventory{}, errors.New("--mac-address applies to a single host; add a column mac-address to the inventory")
 	case o.from == "" && fields[inventory.MAC] == "" && fields[inventory.WakeAddress] != "":
-		return inventory.Inventory{}, errors.New("--wake-address needs the network card to wake; give --mac-address, too")
+		return inventory.Inventory{}, errors.New("--wake-address requires --mac-address")
 	}
 	switch o.from {
 	case "":

@@ -54,8 +54,8 @@ func like(t *testing.T, replacements ...string) string {
 func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 	const assets = "Computer,User,Port,IP address,Asset\nWS-2,mmuster,17,ws-2.test,a-2\n"
 	for name, tt := range map[string]struct{ inventory, flags, manifest, notes string }{
-		"guessed columns":           {assets, "", "user: mmuster", `used: address="IP address" name="Computer" port="Port" ssh-user="User"\n.*"Port" is taken for the SSH port`},
-		"column overrides flag":     {assets, "--ssh-user=lender", "user: mmuster", `"User" is taken for the SSH login.*give --column ssh-user=\n`},
+		"guessed columns":           {assets, "", "user: mmuster", `used: address="IP address" name="Computer" port="Port" ssh-user="User"\n.*"Port" is used as the SSH port`},
+		"column overrides flag":     {assets, "--ssh-user=lender", "user: mmuster", `"User" is used as the SSH login.*give --column ssh-user=\n`},
 		"ignored columns":           {assets, "--ssh-user=lender --column=ssh-user=,port=", `(?s)port: 22\n.*user: lender`, `^.*\n.*not used: \["User" "Port" "Asset"\]\n$`},
 		"mapped column":             {assets, "--column=name=asset", "name: a-2", `name="Asset"`},
 		"unknown title":             {assets, "--column=port=SSH", "^$", `stdin: no column has the title "SSH" of --column port; choose one of \["Computer" "User"`},
@@ -93,7 +93,7 @@ func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 
 func TestLend_WarnsOfProgramsWithoutCommas(t *testing.T) {
 	_, notes := dryRun(t, twoHosts, "--ssh-secret=k", "--programs=idea steam")
-	require.Contains(t, notes, `"idea steam" is taken for one program`)
+	require.Contains(t, notes, `"idea steam" is treated as one program`)
 }
 
 func TestLend_OpensAPastedPath(t *testing.T) {
@@ -129,7 +129,7 @@ func TestLend_CopiesNoValueOfOneHost(t *testing.T) {
 	} {
 		manifest, notes := dryRun(t, twoHosts, with(flag))
 		require.Equal(t, copied, manifest != "", notes)
-		require.Equal(t, !copied, strings.Contains(notes, flag+" in spec.bootstrapSpec, which fits only one host"), notes)
+		require.Equal(t, !copied, strings.Contains(notes, flag+" in spec.bootstrapSpec, which is specific to one host"), notes)
 	}
 	manifest, notes := dryRun(t, "", "ws-2", "--address=ws-2.test", with("--node-ip=192.0.2.7"))
 	require.Contains(t, manifest, "192.0.2.7")

@@ -56,7 +56,7 @@ func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {
 	}
 	like = strings.TrimPrefix(like, "sm/")
 	if !strings.ContainsAny(like, `/\`) && !slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(like))) {
-		return p.existing(ctx, like, "give --like an existing one or a manifest, or leave it out")
+		return p.existing(ctx, like, "use --like with an existing machine or a manifest, or omit it")
 	}
 	manifest, err := os.Open(like)
 	if err != nil {

@@ -31,7 +31,7 @@ func (o *lendOptions) setNetworking(model lend.Model) error {
 		return fmt.Errorf("--like %s: %w", o.like, err)
 	}
 	if value == v1alpha1.HostNetworkingShared && k0smotron.HasOwnNetwork(&sm) {
-		return fmt.Errorf("--host-networking Shared: %s sets up a network namespace in spec.bootstrapSpec; give --like a template without it", o.like)
+		return fmt.Errorf("--host-networking Shared: %s sets up a network namespace in spec.bootstrapSpec; use --like with a template that omits it", o.like)
 	}
 	return k0smotron.ValidateNetworking(&sm)
 }

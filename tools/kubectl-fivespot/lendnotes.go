@@ -29,7 +29,7 @@ func (o *lendOptions) columnNotes(titles map[string]string) (notes []string) {
 		used = append(used, fmt.Sprintf("%s=%.40q", field, title))
 		meaning := map[string]string{inventory.Port: "the SSH port", inventory.User: "the SSH login, with sudo"}[field]
 		if meaning != "" && o.columns[field] == "" && title != field && !strings.Contains(strings.ToLower(title), "ssh") {
-			notes = append(notes, fmt.Sprintf("Warning: the column %.40q is taken for %s, and --%s only fills its empty cells; to ignore it, give --column %[3]s=",
+			notes = append(notes, fmt.Sprintf("Warning: the column %.40q is used as %s, and --%s only fills its empty cells; to ignore it, give --column %[3]s=",
 				title, meaning, field))
 		}
 	}
@@ -64,7 +64,7 @@ func wakeNotes(hosts []inventory.Host) []string {
 	if names == nil {
 		return nil
 	}
-	return []string{"Warning: the wake-address of " + some(names) + " is no broadcast address, so packets get lost once the host has slept " +
+	return []string{"Warning: the wake-address of " + some(names) + " is not a broadcast address, so packets get lost once the host has slept " +
 		"for some minutes; give its subnet, for example 192.0.2.0/24."}
 }
 
@@ -73,12 +73,12 @@ func wakeNotes(hosts []inventory.Host) []string {
 func (o *lendOptions) returnNotes(model lend.Model, earlier string) []string {
 	kept := model.Field("returnAfter")
 	if kept != earlier {
-		return []string{"Note: --lend-while-locked sets returnAfter: " + kept + " for new machines, so each reclaim holds them out for that time instead of 12h."}
+		return []string{"Note: --lend-while-locked sets returnAfter: " + kept + " for new machines, so each reclaim keeps them out of the cluster for that long instead of 12h."}
 	}
 	if !o.whileLocked || kept == "" || kept == lend.ReturnAfterLocked {
 		return nil
 	}
-	return []string{fmt.Sprintf("Note: each unlock holds the machine out for %.10s, the spec.returnAfter of --like; %s suits a locked desk.", kept, lend.ReturnAfterLocked)}
+	return []string{fmt.Sprintf("Note: a reclaim by unlocking the screen keeps the machine out for %.10s (the template's spec.returnAfter); %s is recommended with --lend-while-locked.", kept, lend.ReturnAfterLocked)}
 }
 
 // programNotes only warns, because some programs have such names, for example Xorg.
@@ -92,9 +92,9 @@ func (o *lendOptions) programNotes() (notes []string) {
 		switch {
 		case strings.Contains(name, "/"), strings.Count(name, ".") > 1: // a path, or a Java class
 		case strings.Contains(name, " "):
-			notes = append(notes, fmt.Sprintf("Warning: %.40q is taken for one program; separate several with commas.", name))
+			notes = append(notes, fmt.Sprintf("Warning: %.40q is treated as one program; separate several with commas.", name))
 		case name != strings.ToLower(name):
-			notes = append(notes, fmt.Sprintf("Warning: %.40q does not match %.40q; write it as ps -e shows it on the host.", name, strings.ToLower(name)))
+			notes = append(notes, fmt.Sprintf("Warning: %.40q does not match %.40q; entries are case-sensitive, so write the name as ps -e shows it on the host.", name, strings.ToLower(name)))
 		}
 	}
 	return notes

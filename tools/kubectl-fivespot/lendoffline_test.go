@@ -54,9 +54,9 @@ func TestLend_WarnsOfCompressedSources(t *testing.T) {
 
 func TestLend_RefusesInvalidSourcesInOneSentence(t *testing.T) {
 	for says, inputs := range map[string][]string{
-		"is no URL":          {"--k0s-url=files.test/k0s", "--k0s-url= ", "--k0s-url=file:///k0s", "--registry-mirror=mirror.test:5000", "--k0s-url=https://a/\nid", "--k0s-url=https://a/" + strings.Repeat("a", 2000)},
+		"must be an http":    {"--k0s-url=files.test/k0s", "--k0s-url= ", "--k0s-url=file:///k0s", "--registry-mirror=mirror.test:5000", "--k0s-url=https://a/\nid", "--k0s-url=https://a/" + strings.Repeat("a", 2000)},
 		"shell syntax":       {"--k0s-url=https://a/k0s;id", "--k0s-url=https://a/$(id)", "--k0s-url=https://a/k?a=1&b=2", "--k0s-url=https://a/k 0s", `--registry-mirror=https://a/"]x`},
-		"has a login":        {"--k0s-url=https://me:secret@a/k0s"},
+		"credentials":        {"--k0s-url=https://me:secret@a/k0s"},
 		"absolute path":      {"--image-bundle=images.tar", "--image-bundle=/opt/%h", "--image-bundle=/a\nExecStartPre=/bin/id", "--image-bundle=/a,/b", `--image-bundle=C:\a.tar`},
 		"hidden from k0s":    {"--image-bundle=/home/me/a.tar", "--image-bundle=/opt/../var/lib/k0s/a.tar"},
 		"cannot be combined": {"--k0s-preinstalled|--k0s-url=https://a/k0s"},

@@ -24,20 +24,20 @@ func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 		{"", one + mac + "--wake-address=192.0.2.255:7 --lend-while-locked", `(?s)lendWhileLocked: true.*port: 7`, "^Note: .*returnAfter: 1h.*\n$"},
 		{"name,ip,mac,WoL address\nws-2,ws-2.test,3c52820a1b2c,192.0.2.255", "", "macAddress", `wake-address="WoL address"`},
 		{"name,ip,mac\nws-2,ws-2.test,unknown", "", "", `give --wake-address\n.*not used: \["mac"\]`},
-		{"name,ip,mac\nws-2,ws-2.test,n/a", "--wake-address=192.0.2.255", "", "stdin:2: ws-2 has no mac-address, and is not woken"},
+		{"name,ip,mac\nws-2,ws-2.test,n/a", "--wake-address=192.0.2.255", "", "stdin:2: ws-2 has no mac-address, so Wake-on-LAN is off"},
 		{"", one + model, "", "spec.wakeOnLAN is not copied"},
 		{"name,ip,mac\nws-2,ws-2.test,3c:52:82:0a:1b", "--wake-address=192.0.2.255", "^$", `stdin:2: mac-address "3c:52:82:0a:1b" is not valid`},
 		{"name,ip,mac\nws-2,ws-2.test,100.100.100.100", "--wake-address=192.0.2.255", "^$", "is not valid"},
 		{"name,ip,mac\nws-2,ws-2.test,24681357902.0", "--wake-address=192.0.2.255", "^$", "is not valid"},
-		{"name,ip,mac\nws-2,ws-2.test,3c52820a1b2c\nws-3,ws-3.test,3C52820A1B2C", "--wake-address=192.0.2.255", "^$", "stdin:3: ws-3 has the mac-address of ws-2"},
-		{"name,ip,mac,note\nws-2,ws-2.test,3c52820a1b2c,\"big\nws-3,ws-3.test,3c52820a1b2d,", "--wake-address=192.0.2.255", "^$", "close its quotation mark"},
+		{"name,ip,mac\nws-2,ws-2.test,3c52820a1b2c\nws-3,ws-3.test,3C52820A1B2C", "--wake-address=192.0.2.255", "^$", "stdin:3: ws-3 has the same mac-address as ws-2"},
+		{"name,ip,mac,note\nws-2,ws-2.test,3c52820a1b2c,\"big\nws-3,ws-3.test,3c52820a1b2d,", "--wake-address=192.0.2.255", "^$", "closing quotation mark"},
 		{"name,ip,mac\nws-2,192.0.2.4,3c52820a1b2c", "--wake-address=192.0.2.0/24", "address: 192.0.2.255", ""},
 		{"name,ip,mac\nws-2,198.51.100.4,3c52820a1b2c", "--wake-address=192.0.2.0/24", "^$", "stdin:2: 198.51.100.4 is not in the subnet"},
 		{"", one + locked, "lendWhileLocked: true", "^$"},
 		{"", one + locked + " --lend-while-locked=false", "lendWhileLocked: false", "^$"},
-		{twoHosts, mac, "^$", "--mac-address fits one host"},
+		{twoHosts, mac, "^$", "--mac-address applies to a single host"},
 		{"", one + mac, "^$", "ws-2 has no wake-address"},
-		{"", one + "--wake-address=192.0.2.255", "^$", "give --mac-address"},
+		{"", one + "--wake-address=192.0.2.255", "^$", "requires --mac-address"},
 		{"", one + mac + "--wake-address=192.0.2.255:53", "^$", "port 7 or 9"},
 		{"", one + mac + "--wake-address=255.255.255.255", "^$", "is not valid"},
 	} {
@@ -57,7 +57,7 @@ func TestLend_WarnsOfAWakeAddressThatIsNotBroadcast(t *testing.T) {
 	} {
 		manifest, notes := dryRun(t, "", "ws-2", "--address=192.0.2.23", "--ssh-secret=key", "--mac-address=3c52820a1b2c", "--wake-address="+wake)
 		require.Contains(t, manifest, "wakeOnLAN", notes)
-		require.Equal(t, warns, strings.Contains(notes, "the wake-address of ws-2 is no broadcast address"), wake)
+		require.Equal(t, warns, strings.Contains(notes, "the wake-address of ws-2 is not a broadcast address"), wake)
 	}
 }
 

@@ -98,7 +98,7 @@ const requestTimeout = time.Minute
 func restConfig(from clientcmd.ClientConfig) (*rest.Config, error) {
 	config, err := from.ClientConfig()
 	if clientcmd.IsEmptyConfig(err) {
-		return nil, fmt.Errorf("the kubeconfig is missing or has no current context (%s); set KUBECONFIG or --kubeconfig to that of the management cluster",
+		return nil, fmt.Errorf("the kubeconfig is missing or has no current context (%s); set KUBECONFIG or --kubeconfig to the management cluster's kubeconfig",
 			strings.Join(from.ConfigAccess().GetLoadingPrecedence(), ", "))
 	}
 	if err != nil {

@@ -99,18 +99,18 @@ func decode[T any](t *testing.T, api client.Client, args ...string) T {
 func TestCommands_RejectInvalidArguments(t *testing.T) {
 	api := newAPI(machine("ws-1"), machine("ws-2", reclaimed(noon, "process-match: java")))
 	for command, want := range map[string][]string{
-		`"steam" is a second name; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from`: {"lend", "ws-1", "--programs", "idea,", "steam"},
+		`unexpected second name "steam"; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from`: {"lend", "ws-1", "--programs", "idea,", "steam"},
 
-		"there is no ScheduledMachine ws-9 in namespace team-a":                                                 {"timeline", "ws-9"},
-		"ScheduledMachine ws-1 in namespace team-a has no timeline, because it was never removed without drain": {"timeline", "ws-1"},
-		"no ScheduledMachine in namespace team-a matches the selector floor=2":                                  {"return", "-l=floor=2"},
-		"no ScheduledMachine in any namespace matches the selector floor=2":                                     {"return", "-A", "-l=floor=2"},
-		`no ScheduledMachine in namespace team-a is held out because of "idea"`:                                 {"return", "--program=idea"},
-		"give the name of one machine, for example: kubectl fivespot timeline ws-1":                             {"timeline"},
-		"no machine selected; give names, --selector, --program or --all":                                       {"return"},
-		"names cannot be combined with --selector, --program or --all":                                          {"return", "ws-1", "--all"},
-		"names cannot be combined with -A; use -n to choose a namespace":                                        {"return", "ws-1", "-A"},
-		"--output xml: choose table, wide, json or yaml":                                                        {"status", "-o=xml"},
+		"there is no ScheduledMachine ws-9 in namespace team-a":                                              {"timeline", "ws-9"},
+		"ScheduledMachine ws-1 in namespace team-a has no timeline, because it has had no emergency removal": {"timeline", "ws-1"},
+		"no ScheduledMachine in namespace team-a matches the selector floor=2":                               {"return", "-l=floor=2"},
+		"no ScheduledMachine in any namespace matches the selector floor=2":                                  {"return", "-A", "-l=floor=2"},
+		`no ScheduledMachine in namespace team-a is on hold after a reclaim by "idea"`:                       {"return", "--program=idea"},
+		"give the name of one machine, for example: kubectl fivespot timeline ws-1":                          {"timeline"},
+		"no machine selected; give names, --selector, --program or --all":                                    {"return"},
+		"names cannot be combined with --selector, --program or --all":                                       {"return", "ws-1", "--all"},
+		"names cannot be combined with -A; use -n to choose a namespace":                                     {"return", "ws-1", "-A"},
+		"--output xml: choose table, wide, json or yaml":                                                     {"status", "-o=xml"},
 	} {
 		out, err := run(t, api, want...)
 		require.EqualError(t, err, command)

@@ -140,7 +140,7 @@ func (s selection) filter(ctx context.Context, m machines) ([]v1alpha1.Scheduled
 		return !sm.Status.Reclaim.Holds() || !slices.Contains(entries, reclaim.MatchedProgram(sm.Status.Reclaim.Reason))
 	})
 	if len(found) == 0 {
-		return nil, fmt.Errorf("no ScheduledMachine in %s is held out because of %q", m.place(), s.program)
+		return nil, fmt.Errorf("no ScheduledMachine in %s is on hold after a reclaim by %q", m.place(), s.program)
 	}
 	return found, nil
 }
@@ -154,14 +154,14 @@ func (p *plugin) returnMachine(ctx context.Context, m machines, sm *v1alpha1.Sch
 	}
 	done := result{Namespace: sm.Namespace, Name: sm.Name}
 	if !named {
-		done.Message = "unchanged, because " + reclaim.KeepPath + " has ended its waking; to resume that, return it by name"
+		done.Message = "unchanged, because Wake-on-LAN is suspended by " + reclaim.KeepPath + "; name the machine to re-enable it"
 		return done, nil
 	}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.ReleaseAnnotation, suspension)
 	if err := m.Patch(ctx, sm, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return done, m.explain(err)
 	}
-	done.Returned, done.Message = true, "returned; is woken again, and joins unless "+reclaim.KeepPath+" still exists"
+	done.Returned, done.Message = true, "returned; Wake-on-LAN re-enabled; the machine joins unless "+reclaim.KeepPath+" still exists"
 	return done, nil
 }
 
@@ -174,7 +174,7 @@ func (p *plugin) release(ctx context.Context, m machines, sm *v1alpha1.Scheduled
 		switch {
 		case !record.Holds():
 			state := strings.TrimSuffix(string(sm.Status.Phase)+", "+sm.Status.Message, ", ")
-			done.group = "unchanged, because no reclaim holds it out"
+			done.group = "unchanged, because it is not on hold"
 			done.Message = done.group + ": " + state
 			return done, nil
 		case record.ID != shown.ID:

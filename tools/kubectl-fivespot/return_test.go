@@ -83,8 +83,8 @@ func TestReturn_ExplainsUnchangedMachines(t *testing.T) {
 	active := machine("ws-2", func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase, sm.Status.Message = v1alpha1.PhaseActive, "" })
 	out, err := run(t, newAPI(machine("ws-1"), active), "return", "ws-1", "ws-2")
 	require.NoError(t, err)
-	require.Contains(t, out, "ws-1   unchanged, because no reclaim holds it out: Inactive, Out of schedule\n")
-	require.Contains(t, out, "ws-2   unchanged, because no reclaim holds it out: Active\n")
+	require.Contains(t, out, "ws-1   unchanged, because it is not on hold: Inactive, Out of schedule\n")
+	require.Contains(t, out, "ws-2   unchanged, because it is not on hold: Active\n")
 }
 
 // changedBefore returns a client that changes the machine just before the first patch arrives, like
@@ -153,11 +153,11 @@ func TestReturn_ResumesWakingOnlyByName(t *testing.T) {
 
 	out, err = run(t, api, "return", "--all")
 	require.NoError(t, err)
-	require.Contains(t, out, "return it by name")
+	require.Contains(t, out, "name the machine")
 	require.Empty(t, stored(t, api, "ws-1").Annotations)
 
 	out, err = run(t, api, "return", "ws-1")
 	require.NoError(t, err)
-	require.Contains(t, out, "returned; is woken again")
+	require.Contains(t, out, "returned; Wake-on-LAN re-enabled")
 	require.Equal(t, noon.UTC().Format(time.RFC3339), stored(t, api, "ws-1").Annotations[v1alpha1.ReleaseAnnotation])
 }

@@ -99,7 +99,7 @@ func (p *plugin) timeline(ctx context.Context, name string) error {
 	}
 	last := lastRemoval(&sm.Status)
 	if last == nil {
-		return fmt.Errorf("ScheduledMachine %s in %s has no timeline, because it was never removed without drain", name, m.place())
+		return fmt.Errorf("ScheduledMachine %s in %s has no timeline, because it has had no emergency removal", name, m.place())
 	}
 	steps := timeline.Steps(last.Removal)
 	found := timelineResult{
@@ -120,7 +120,7 @@ func (p *plugin) timeline(ctx context.Context, name string) error {
 		if !found.Complete {
 			p.screen.wrap(to, "", "The Machine is still being deleted. The remaining steps are shown when it is gone.")
 		} else if last.lacksTimes() {
-			p.screen.wrap(to, "", "Some steps have no time, because the controller has changed its leader or did not reach the child cluster. "+
+			p.screen.wrap(to, "", "Some steps have no timestamp, because the controller changed leader or could not reach the child cluster. "+
 				"The Machine may have been gone earlier.")
 		}
 		return nil

@@ -44,7 +44,7 @@ func TestTimeline_ExplainsStepsWithoutATime(t *testing.T) {
 			r.NodeUID, r.NodeDeletedAt, r.MachineDeletedAt, r.MachineGoneAt = "n-1", tt.node, tt.machine, at
 		})), "timeline", "ws-1")
 		require.NoError(t, err)
-		require.Equal(t, tt.explained, strings.Contains(out, "has changed its leader"), out)
+		require.Equal(t, tt.explained, strings.Contains(out, "changed leader"), out)
 	}
 }
 

@@ -94,7 +94,7 @@ func (c *Checker) children(ctx context.Context) []Finding {
 	}
 	return each(used, func(of *child) []Finding {
 		if !slices.Contains(existing, child{namespace: of.namespace, name: of.name}) {
-			return about(failure("the Cluster does not exist", "create it, or create its machines with another spec.clusterName"), c.name(of.namespace, of.name))
+			return about(failure("the Cluster does not exist", "create the Cluster, or recreate the machines with another spec.clusterName"), c.name(of.namespace, of.name))
 		}
 		return c.child(ctx, *of)
 	})
@@ -143,7 +143,7 @@ func (c *Checker) onChild(ctx context.Context, of child, timeout time.Duration, 
 	found, err := inspect.with(ctx, secret.Data[key])
 	switch err = childcluster.Explain(err); {
 	case errors.Is(err, childcluster.ErrNotAnswering):
-		return warning("not checked: the API server does not answer this computer", "run the check from a network that reaches it")
+		return warning("not checked: the API server is unreachable from this computer", "run the check from a network that reaches it")
 	case err != nil:
 		return failure(err.Error(), "correct the Secret "+name)
 	}

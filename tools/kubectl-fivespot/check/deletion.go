@@ -69,7 +69,7 @@ func (c cluster) aggregatedAPIs(ctx context.Context) (found []Finding) {
 			found = append(found, warning(fmt.Sprintf("no namespace of %s can be deleted, because the API %s does not answer (%s); %s",
 				c.title(), name, word(available.Reason), remedy), next)...)
 		} else if c.runsOnlyOnLentNodes(ctx, s) {
-			found = append(found, warning(fmt.Sprintf("the API %s has no pod outside lent Nodes, so no namespace of %s can be deleted once they have left; %s",
+			found = append(found, warning(fmt.Sprintf("the API %s has no pod outside lent Nodes, so no namespace of %s can be deleted once those Nodes have left; %s",
 				name, c.title(), remedy), next)...)
 		}
 	}
@@ -89,11 +89,11 @@ func (c cluster) remedyFor(s apiService) (remedy, next string) {
 	next = c.command("kubectl delete apiservice " + name)
 	switch {
 	case c.child == "":
-		return "repair its pods, or delete it", "kubectl describe apiservice " + name
+		return "repair its pods, or delete the APIService", "kubectl describe apiservice " + name
 	case s.Spec.Service.Namespace == metav1.NamespaceSystem && s.Spec.Service.Name == "metrics-server":
-		return "add a worker that is never lent, or give k0s --disable-components=metrics-server and delete it", next
+		return "add a worker that is never lent, or start k0s with --disable-components=metrics-server and delete the APIService", next
 	}
-	return "run it on a worker that is never lent, or delete it", next
+	return "run it on a worker that is never lent, or delete the APIService", next
 }
 
 // listAPIServices leaves out the built-in APIs and those of CRDs. Its pages are small, because a child

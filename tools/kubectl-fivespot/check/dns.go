@@ -31,7 +31,7 @@ func (c cluster) dns(ctx context.Context, nodes map[string]node, machines []*mac
 		return nil
 	}
 	if len(pods) > 0 && pods[0].Spec.NodeName == "" && allRepel(machines, &pods[0]) {
-		return warning(c.title()+" has no running DNS, whose pods do not tolerate spec.nodeTaints; add a worker that is never lent",
+		return warning(c.title()+" has no running DNS, because the DNS pods do not tolerate spec.nodeTaints; add a worker that is never lent",
 			c.command(fault{}.command(&pods[0])))
 	}
 	hasReadyNode := slices.ContainsFunc(slices.Collect(maps.Values(nodes)), func(n node) bool { return n.ready == corev1.ConditionTrue })
@@ -42,7 +42,7 @@ func (c cluster) dns(ctx context.Context, nodes map[string]node, machines []*mac
 	if len(pods) == 0 {
 		cause = "no pod in kube-system has the label k8s-app=kube-dns"
 	}
-	return warning(c.title()+" has no running DNS: "+cmp.Or(cause, "its pods have no Node"), c.command(cmp.Or(next, show)))
+	return warning(c.title()+" has no running DNS: "+cmp.Or(cause, "its pods are not scheduled"), c.command(cmp.Or(next, show)))
 }
 
 func runsOrStarts(pod *corev1.Pod, now time.Time) bool {

@@ -58,5 +58,5 @@ func TestBlocks_OnlyWebhooksThatTheAgentNeeds(t *testing.T) {
 
 func TestState_WarnsAboutAScheduleWithoutAnswer(t *testing.T) {
 	sm := fromYAML[machine](t, "status: {conditions: [{type: Ready, status: 'True'}, {type: SpotScheduleResolved, status: 'False'}]}")
-	require.Contains(t, fmt.Sprint(state(&sm)), "warning the shared schedule gives no answer")
+	require.Contains(t, fmt.Sprint(state(&sm)), "warning the shared schedule cannot be resolved")
 }

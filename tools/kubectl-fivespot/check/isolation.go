@@ -7,9 +7,9 @@ import "5spot.finos.org/node-reclaim/controller/k0smotron"
 func isolation(sm *machine) []Finding {
 	switch {
 	case !k0smotron.GetsJoinCheck(sm):
-		return warning("spec.hostIsolation has no effect without SSH to an address", "isolate it in the host's set-up; docs/concepts/isolation.md")
+		return warning("spec.hostIsolation applies only to hosts that k0smotron provisions over SSH", "isolate the pods yourself; see docs/concepts/isolation.md")
 	case !sm.Spec.HostIsolation.HidesFiles():
-		return warning("pods can reach the owner's files and networks", "set spec.hostIsolation to Full; docs/concepts/isolation.md")
+		return warning("pods can reach the owner's files and networks", "set spec.hostIsolation to Full; see docs/concepts/isolation.md")
 	}
 	return ok("the owner's files are hidden")
 }

@@ -15,7 +15,7 @@ func TestIsolation_WarnsUnlessFilesAreHidden(t *testing.T) {
 		{"hostIsolation: Mounts,", "address", "warning .*set spec.hostIsolation"},
 		{"hostIsolation: Files,", "address", "ok "},
 		{"hostIsolation: Full,", "address", "ok "},
-		{"hostIsolation: Full,", "pool", "warning .*no effect"},
+		{"hostIsolation: Full,", "pool", "warning .*applies only to"},
 	} {
 		sm := fromYAML[machine](t, fmt.Sprintf(spec, tt.field, tt.remote))
 		require.Regexp(t, tt.want, fmt.Sprint(isolation(&sm)), "%+v", tt)

@@ -48,7 +48,7 @@ func (c *Checker) joined(ctx context.Context, sm *machine, m *unstructured.Unstr
 	}
 	cause := "the spec has changed since the join"
 	if !knowsIsolation {
-		cause = "an earlier controller has joined it; upgrade the controller"
+		cause = "the host joined under an older controller; upgrade the controller"
 	}
 	switch {
 	case len(lacking) > 0:

@@ -63,6 +63,6 @@ func (c *Checker) workers(d *appsv1.Deployment) []Finding {
 	if err != nil || workers >= want {
 		return nil
 	}
-	return warning(fmt.Sprintf("%s handles only %d hosts at a time, so the clean-up of others waits", d.Name, workers),
-		fmt.Sprintf("give it --concurrency=%d: kubectl -n %s edit deployment %s --field-manager=5spot", max(want, enoughWorkers), d.Namespace, d.Name))
+	return warning(fmt.Sprintf("%s handles only %d hosts at a time, which delays the clean-up of other hosts", d.Name, workers),
+		fmt.Sprintf("set --concurrency=%d: kubectl -n %s edit deployment %s --field-manager=5spot", max(want, enoughWorkers), d.Namespace, d.Name))
 }

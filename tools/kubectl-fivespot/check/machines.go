@@ -86,7 +86,7 @@ func (c *Checker) sshKey(ctx context.Context, sm *machine) []Finding {
 		return nil
 	}
 	if name == "" {
-		return failure("no Secret is named", "set spec.infrastructureSpec.spec.sshKeyRef.name")
+		return failure("no SSH key Secret is configured", "set spec.infrastructureSpec.spec.sshKeyRef.name")
 	}
 	secret := &corev1.Secret{}
 	switch err := c.Client.Get(ctx, client.ObjectKey{Namespace: sm.Namespace, Name: name}, secret); {
@@ -95,10 +95,10 @@ func (c *Checker) sshKey(ctx context.Context, sm *machine) []Finding {
 	case err != nil:
 		return unreadable("Secrets", err)
 	case len(secret.Data["value"]) == 0:
-		return failure(`the Secret has nothing under "value"; delete it`, create)
+		return failure(`the Secret has no data under the key "value"; delete and recreate it`, create)
 	}
 	if err := inventory.ValidateKey(secret.Data["value"]); err != nil {
-		return failure(err.Error()+", and delete the Secret", create)
+		return failure(err.Error()+", then delete and recreate the Secret", create)
 	}
 	return ok("the Secret has a private key")
 }
@@ -117,7 +117,7 @@ func (c *Checker) addresses() []Finding {
 		}
 	}
 	if slices.Sort(twice); len(twice) > 0 {
-		return about(warning("used more than once", "correct the address, unless the schedules never overlap"), twice...)
+		return about(warning("the same SSH address is used more than once", "correct the address, unless the schedules never overlap"), twice...)
 	}
 	return ok("none is used twice in " + c.place())
 }
@@ -129,18 +129,18 @@ func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 	case sm.Status.WakeSuspension() != "":
 		return nil // the check "waking" has the cause
 	case meta.IsStatusConditionTrue(sm.Status.Conditions, v1alpha1.ConditionHostAway):
-		return warning("SSH does not answer the controller", next)
+		return warning("the SSH port is unreachable from the controller", next)
 	case address == "" || c.Probe == nil:
 		return nil
 	case !c.Probe(ctx, address):
-		return warning("SSH does not answer this computer", next)
+		return warning("the SSH port is unreachable from this computer", next)
 	}
 	return ok("SSH answers")
 }
 
 func waking(sm *machine) []Finding {
 	if sm.Status.WakeSuspension() != "" {
-		return warning("not woken, because the host has refused to join for "+reclaim.KeepPath,
+		return warning("Wake-on-LAN is suspended: the host refused to join because "+reclaim.KeepPath+" exists",
 			"when its owner has deleted that file: kubectl fivespot return NAME"+inNamespace)
 	}
 	address, _ := sshOf(sm)
@@ -148,8 +148,8 @@ func waking(sm *machine) []Finding {
 	if wake := sm.Spec.WakeOnLAN; wake == nil || !inventory.IsNotBroadcast(wake.Address, host) {
 		return nil
 	}
-	return warning("spec.wakeOnLAN.address is no broadcast address, so packets get lost once the host has slept for some minutes",
-		"set that of the host's subnet, for example 192.0.2.255")
+	return warning("spec.wakeOnLAN.address is not a broadcast address, so packets get lost once the host has slept for some minutes",
+		"use the broadcast address of the host's subnet, for example 192.0.2.255")
 }
 
 func explained(reason string) string {

@@ -34,7 +34,7 @@ func TestProgress_IsAnErrorOnlyIfAnAdministratorHasToAct(t *testing.T) {
 
 func TestWaking_NamesTheFileThatEndedIt(t *testing.T) {
 	sm := fromYAML[machine](t, "status: {conditions: [{type: WakeSuspended, status: 'True'}, {type: HostAway, status: 'True'}]}")
-	require.Regexp(t, "warning not woken.*/etc/5spot/keep.*kubectl fivespot return", fmt.Sprint(waking(&sm)))
+	require.Regexp(t, "warning Wake-on-LAN is suspended.*/etc/5spot/keep.*kubectl fivespot return", fmt.Sprint(waking(&sm)))
 	require.Empty(t, (&Checker{}).host(t.Context(), &sm), "switching the host on is not the next step")
 }
 

@@ -20,7 +20,7 @@ func networking(sm *machine) []Finding {
 	if k0smotron.HasPastedScript(sm) {
 		return warning("the dedicated IP comes from a script in spec.bootstrapSpec, which upgrades do not update",
 			"remove the script's files, command and argument, and set spec.hostNetworking to Dedicated; "+
-				"the Node's MAC address will change; docs/guides/dedicated-ip.md#move-from-the-pasted-script")
+				"the Node's MAC address will change; see docs/guides/dedicated-ip.md#move-from-the-pasted-script")
 	}
 	return nil
 }

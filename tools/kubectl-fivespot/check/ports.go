@@ -29,7 +29,7 @@ func (c cluster) ports(ctx context.Context, machines []*machine) []Finding {
 	for _, router := range list.Items {
 		for _, container := range router.Spec.Template.Spec.Containers {
 			if metricsPort(slices.Concat(container.Command, container.Args)) == "8080" {
-				return warning("kube-router of "+c.title()+" needs port 8080 of each host, so no pod starts where the owner has a server on it",
+				return warning("kube-router of "+c.title()+" needs port 8080 of each host, so no pod starts on a host where that port is in use",
 					"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig (docs/start/workstation.md#ports-and-firewall)"+orDedicated(machines...))
 			}
 		}

@@ -32,7 +32,7 @@ func (c *Checker) mayCreate(ctx context.Context, task, namespace string, resourc
 		case err != nil:
 			return unreadable("your permissions", err)
 		case !review.Status.Allowed:
-			return about(warning("you may not "+task, "have an administrator allow you to create these"), resource)
+			return about(warning("you may not "+task, "ask an administrator for permission to create these resources"), resource)
 		}
 		return ok("you may " + task)
 	})

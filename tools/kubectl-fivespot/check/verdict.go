@@ -49,9 +49,9 @@ func state(sm *machine) []Finding {
 	ready := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReady)
 	switch {
 	case ready == nil || sm.Status.ObservedGeneration < sm.Generation:
-		return warning("the controller has not handled the spec yet", "check again; if this remains, read the controller's log")
+		return warning("the controller has not handled the spec yet", "check again; if this persists, read the controller's log")
 	case meta.IsStatusConditionFalse(sm.Status.Conditions, v1alpha1.ConditionSpotScheduleResolved):
-		return warning("the shared schedule gives no answer", explained(v1alpha1.ConditionSpotScheduleResolved))
+		return warning("the shared schedule cannot be resolved", explained(v1alpha1.ConditionSpotScheduleResolved))
 	case ready.Status != metav1.ConditionTrue:
 		return warning("not ready: "+ready.Reason, explained(ready.Reason))
 	}
@@ -63,19 +63,19 @@ func agentState(sm *machine) []Finding {
 	required, _ := sm.AgentCheck()
 	switch {
 	case len(sm.Spec.KillIfCommands) == 0:
-		return warning("no program reclaims the machine", "set spec.killIfCommands, unless it has no owner")
+		return warning("no program is configured to reclaim the machine", "set spec.killIfCommands if someone works at this host")
 	case sm.Status.NodeRef == nil:
 		return ok("none needed without a Node")
 	case required == v1alpha1.AgentCheckOff:
 		return ok("exempt by the annotation agent-check")
 	case agent == nil:
-		return warning("no report yet", explained(v1alpha1.ConditionAgentReady))
+		return warning("the agent has not reported yet", explained(v1alpha1.ConditionAgentReady))
 	case agent.Status == metav1.ConditionTrue:
 		return ok("armed")
 	case agent.Status == metav1.ConditionUnknown:
-		return warning("no current report: "+agent.Reason, explained(agent.Reason))
+		return warning("the agent has no current report: "+agent.Reason, explained(agent.Reason))
 	case agent.Reason == v1alpha1.ReasonNoInstaller:
-		return warning("pods run without an agent, because the child cluster has no installer", explained(agent.Reason))
+		return warning("pods run without an agent, because the child cluster lacks the agent's DaemonSet", explained(agent.Reason))
 	}
-	return warning("not armed yet: "+agent.Reason, explained(agent.Reason))
+	return warning("the agent is not watching for programs yet: "+agent.Reason, explained(agent.Reason))
 }

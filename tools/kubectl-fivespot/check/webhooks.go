@@ -48,7 +48,7 @@ func webhooks(ctx context.Context, api kubernetes.Interface, installer labels.Se
 		if stays, err := runsElsewhere(ctx, api, hook.ClientConfig.Service, lent); err != nil {
 			return append(found, unreadable("the Services of webhooks", err)...)
 		} else if !stays {
-			found = append(found, warning(fmt.Sprintf("the webhook %.100q fails closed and has no pod outside lent Nodes, so no agent starts once they have left", hook.Name),
+			found = append(found, warning(fmt.Sprintf("the webhook %.100q fails closed and has no pod outside lent Nodes, so no agent starts once those Nodes have left", hook.Name),
 				"run it on a Node that is not lent, or exempt Nodes and the namespace "+reclaim.Namespace)...)
 		}
 	}

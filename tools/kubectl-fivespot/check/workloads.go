@@ -60,7 +60,7 @@ func (f fault) command(pod *corev1.Pod) string {
 func whyNoneIsReady(pods []corev1.Pod, now time.Time) (cause, next string) {
 	for _, pod := range pods {
 		if podCondition(&pod, corev1.PodScheduled).Status == corev1.ConditionFalse && !hasEnded(&pod) {
-			return "no Node accepts it", fault{}.command(&pod)
+			return "the pod cannot be scheduled", fault{}.command(&pod)
 		}
 		if f, found := faultOf(&pod, now); found {
 			return f.reason, f.command(&pod)

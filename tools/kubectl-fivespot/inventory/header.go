@@ -145,7 +145,7 @@ func (f *file) noteColumns() error {
 		case strings.EqualFold(ignored[other], used):
 			return fmt.Errorf("%stwo columns have the title %q; rename one", f.origin(), used)
 		default:
-			return fmt.Errorf("%stwo columns fit %s, %.40q and %.40q; choose one with --column '%[2]s=TITLE'", f.origin(), field, used, ignored[other])
+			return fmt.Errorf("%stwo columns match the field %s, %.40q and %.40q; choose one with --column '%[2]s=TITLE'", f.origin(), field, used, ignored[other])
 		}
 	}
 	if len(ignored) > 0 {
@@ -157,7 +157,7 @@ func (f *file) noteColumns() error {
 // noteUnwoken notes a host that has a wake address and no MAC address.
 func (f *file) noteUnwoken(host Host, fields map[string]string) {
 	if host.Wake == nil && fields[WakeAddress]+f.defaults[WakeAddress] != "" {
-		f.Notes = append(f.Notes, fmt.Sprintf("%s%s has no %s, and is not woken", host.Origin, host.Name, MAC))
+		f.Notes = append(f.Notes, fmt.Sprintf("%s%s has no %s, so Wake-on-LAN is off for it", host.Origin, host.Name, MAC))
 	}
 }
 

@@ -17,14 +17,14 @@ const maxKeyBytes = 64 << 10
 // ReadKey returns the SSH private key in a file. It never returns a file with other content.
 func ReadKey(path string) ([]byte, error) {
 	if strings.Contains(path, "PRIVATE KEY") {
-		return nil, errors.New(KeyFile + " is the key itself; give the path of its file")
+		return nil, errors.New(KeyFile + " must be the path to a key file, not the key itself")
 	}
 	if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(path, "~/") {
 		path = filepath.Join(home, path[2:])
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w; %s is the file of a private key, %s the name of a Secret", err, KeyFile, KeySecret)
+		return nil, fmt.Errorf("%w; %s takes the path to a private key, and %s takes the name of a Secret", err, KeyFile, KeySecret)
 	}
 	defer file.Close()
 	key, err := io.ReadAll(io.LimitReader(file, maxKeyBytes))
@@ -45,10 +45,10 @@ func ValidateKey(key []byte) error {
 		return nil
 	}
 	if errors.As(err, new(*ssh.PassphraseMissingError)) {
-		return errors.New("the key has a passphrase, which k0smotron cannot enter; use one without")
+		return errors.New("the key has a passphrase, which k0smotron cannot enter; use an unencrypted key")
 	}
 	if _, _, _, _, err := ssh.ParseAuthorizedKey(key); err == nil {
 		return errors.New("this is a public key; use the file without .pub")
 	}
-	return errors.New("this is no SSH private key; use one in the format of OpenSSH or PEM")
+	return errors.New("not an SSH private key; use a key in OpenSSH or PEM format")
 }

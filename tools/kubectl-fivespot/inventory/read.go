@@ -119,7 +119,7 @@ func (f *file) readRows() error {
 		}
 	}
 	if len(f.Hosts)+len(errs) == 0 {
-		return fmt.Errorf("%s: no hosts; add one row for each below the header", f.path)
+		return fmt.Errorf("%s: no hosts; add one row per host below the header", f.path)
 	}
 	return errors.Join(errs...)
 }
@@ -128,7 +128,7 @@ func (f *file) readRow(cells []string) error {
 	fields := f.header.fields(cells)
 	switch {
 	case slices.ContainsFunc(cells, f.containsRow):
-		return errors.New("a cell contains the following rows; close its quotation mark")
+		return errors.New("a quoted cell runs into the next rows; add its closing quotation mark")
 	case strings.Trim(strings.Join(cells, ""), "-=:+") == "" || slices.Equal(cells, f.header.cells):
 		return nil
 	case strings.HasPrefix(cells[0], "#") && !strings.EqualFold(cells[0], "#N/A"), isRemark(cells, fields):

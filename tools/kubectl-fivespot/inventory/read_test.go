@@ -42,7 +42,7 @@ func TestRead_TakesTheChosenOfSimilarColumns(t *testing.T) {
 		{"Name,IP (VPN)\nws-1,192.0.2.1", "IP (LAN)", "", `no column has the title "IP (LAN)" of --column address; choose one of ["Name" "IP (VPN)"]`},
 		{"Assets of floor 2 in May\nName;IP\nws-1;192.0.2.1", "Cable", "", `"Cable" of --column address; choose one of ["Name" "IP"]`},
 		{"ws-1,192.0.2.1", "Cable", "", `no header found with the title "Cable" of --column address`},
-		{"Name,IP (VPN),IP (LAN)\n", "IP", "", `two columns fit address, "IP (VPN)" and "IP (LAN)"; choose one with --column 'address=TITLE'`},
+		{"Name,IP (VPN),IP (LAN)\n", "IP", "", `two columns match the field address, "IP (VPN)" and "IP (LAN)"; choose one with --column 'address=TITLE'`},
 		{"Name,IP (LAN),IP (LAN)\n", "IP (LAN)", "", "rename one"},
 	} {
 		found, err := Read(strings.NewReader(tt.text), "hosts.csv", nil, map[string]string{Address: tt.chosen})
@@ -71,7 +71,7 @@ func TestRead_NamesLineAndRemedy(t *testing.T) {
 		"contradicts port":           header + "ws-1,192.0.2.1:22,23",
 		`port "22.000"`:              header + "ws-1,192.0.2.1,22.000",
 		"more cells":                 header + "ws-1,192.0.2.1,2,222,x",
-		"close its quotation mark":   header + "ws-1,192.0.2.1,22,\"new\nws-2,192.0.2.2",
+		"closing quotation mark":     header + "ws-1,192.0.2.1,22,\"new\nws-2,192.0.2.2",
 		"more than 5000 hosts":       header + strings.Repeat("a,b\n", maxHosts+1),
 		"larger than 4 MiB":          strings.Repeat("x", maxBytes+1),
 	} {

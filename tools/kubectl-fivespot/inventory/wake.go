@@ -20,7 +20,7 @@ func parseWake(f map[string]string, address string) (*v1alpha1.WakeOnLAN, error)
 	}
 	mac, ok := parseMAC(f[MAC])
 	if !ok {
-		return nil, fmt.Errorf("%s %.80q is not valid; give that of one network card, for example 3c:52:82:0a:1b:2c", MAC, f[MAC])
+		return nil, fmt.Errorf("%s %.80q is not valid; give the MAC address of one network card, for example 3c:52:82:0a:1b:2c", MAC, f[MAC])
 	}
 	if f[WakeAddress] == "" {
 		return nil, fmt.Errorf("%s has no %s; give the broadcast address of its subnet, for example 192.0.2.255", f[Name], WakeAddress)
@@ -29,11 +29,11 @@ func parseWake(f map[string]string, address string) (*v1alpha1.WakeOnLAN, error)
 	ip := broadcastOf(target)
 	number, usual := map[string]int32{"": 0, "7": 7, "9": 9}[port]
 	if !usual || !ip.Is4() || !ip.IsGlobalUnicast() && !ip.IsLoopback() {
-		return nil, fmt.Errorf("%s %.80q is not valid; give the host's IPv4 subnet or its broadcast address, with port 7 or 9 if any, "+
+		return nil, fmt.Errorf("%s %.80q is not valid; give the host's IPv4 subnet or its broadcast address, optionally with port 7 or 9, "+
 			"for example 192.0.2.0/24 or 192.0.2.255:9", WakeAddress, f[WakeAddress])
 	}
 	if isOutside(address, target) {
-		return nil, fmt.Errorf("%s is not in the subnet %s; give its own in the column %s, or a broadcast address", address, target, WakeAddress)
+		return nil, fmt.Errorf("%s is not in the subnet %s; put the host's subnet or broadcast address in the column %s", address, target, WakeAddress)
 	}
 	return &v1alpha1.WakeOnLAN{MACAddress: mac.String(), Address: ip.String(), Port: number}, nil
 }

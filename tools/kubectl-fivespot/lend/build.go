@@ -66,7 +66,7 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 		case endpoints[machine.endpoint()] != "":
 			errs = append(errs, fmt.Errorf("%s%w", host.Origin, machine.sameAddress(endpoints[machine.endpoint()])))
 		case host.Wake != nil && cards[host.Wake.MACAddress] != "":
-			errs = append(errs, fmt.Errorf("%s%s has the %s of %s, and would wake that host; correct one",
+			errs = append(errs, fmt.Errorf("%s%s has the same %s as %s, and would wake that host; correct one of them",
 				host.Origin, host.Name, inventory.MAC, cards[host.Wake.MACAddress]))
 		default:
 			names[host.Name], endpoints[machine.endpoint()] = true, host.Name

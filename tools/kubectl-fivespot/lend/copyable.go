@@ -12,13 +12,13 @@ import (
 // copyable returns why a number of hosts cannot have the spec of the model.
 func (m Model) copyable(hosts int) error {
 	if m.Field("infrastructureSpec.kind") != "RemoteMachine" || m.Field("infrastructureSpec.spec.pool") != "" {
-		return fmt.Errorf("%s is no RemoteMachine with an address of its own; choose another model with --like", m.GetName())
+		return fmt.Errorf("%s does not use a RemoteMachine with a fixed address; choose another template with --like", m.GetName())
 	}
 	if own := m.Field(address); own != "" && regexp.MustCompile(`\b`+regexp.QuoteMeta(own)+`\b`).MatchString(m.bootstrap()) {
-		return fmt.Errorf("%s has its address %s in spec.bootstrapSpec, too; give --like a manifest without it", m.GetName(), own)
+		return fmt.Errorf("%s has its address %s in spec.bootstrapSpec, too; use --like with a manifest that omits it", m.GetName(), own)
 	}
 	if flag := m.flagOfOneHost(); flag != "" && (hosts > 1 || m.stored()) {
-		return fmt.Errorf("%s has %s in spec.bootstrapSpec, which fits only one host; give --like a manifest without it", m.GetName(), flag)
+		return fmt.Errorf("%s has %s in spec.bootstrapSpec, which is specific to one host; use --like with a manifest that omits it", m.GetName(), flag)
 	}
 	return nil
 }
@@ -29,7 +29,7 @@ func (m Model) Warnings(hosts int) (warnings []string) {
 		warnings = append(warnings, "Warning: "+flag+" in spec.bootstrapSpec is copied unchanged.")
 	}
 	if m.Field("wakeOnLAN.macAddress") != "" {
-		warnings = append(warnings, "Note: spec.wakeOnLAN is not copied; --mac-address and --wake-address, or their columns, set it.")
+		warnings = append(warnings, "Note: spec.wakeOnLAN is not copied; set it with --mac-address and --wake-address, or with those inventory columns.")
 	}
 	if days, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("schedule.except")...); len(days) > 0 && m.stored() {
 		warnings = append(warnings, "Note: spec.schedule.except is copied, with any days that the owner of "+m.GetName()+" has added.")

@@ -64,7 +64,7 @@ func Parse(manifest io.Reader) (Model, error) {
 		case errors.Is(err, io.EOF):
 			return Model{}, errors.New("it contains no ScheduledMachine")
 		case err != nil:
-			return Model{}, fmt.Errorf("it is no manifest: %.100s", err.Error())
+			return Model{}, fmt.Errorf("not a valid manifest: %.100s", err.Error())
 		}
 		items, _ := object.Object["items"].([]any)
 		for _, item := range append(items, object.Object) {
@@ -162,7 +162,7 @@ func (m Model) Discover(ctx context.Context, c client.Client, namespace string) 
 		return m.Set(map[string]any{"clusterName": cluster.GetName(), "bootstrapSpec.spec.version": K0sVersion(k0s)})
 	}
 	if len(names) == 0 {
-		return fmt.Errorf("namespace %s has no Cluster; choose that of the child cluster with -n", namespace)
+		return fmt.Errorf("namespace %s has no Cluster; select the child cluster's namespace with -n", namespace)
 	}
 	return fmt.Errorf("namespace %s has the Clusters %s; choose one with --cluster-name", namespace, strings.Join(names, ", "))
 }

@@ -34,7 +34,7 @@ type Sources struct {
 func (s Sources) Warnings() (warnings []string) {
 	const compressed = `gz|gzip|tgz|zst|zstd|tzst|xz|txz|bz2|tbz2?|lz4|lzma|lz|z|zip|7z|rar`
 	if regexp.MustCompile(`(?i)\.(` + compressed + `)/*$`).MatchString(inventory.Clean(s.Bundle)) {
-		warnings = append(warnings, "Warning: --image-bundle names a compressed file, and k0s starts without its images; "+
+		warnings = append(warnings, "Warning: --image-bundle names a compressed file, which k0s cannot import; "+
 			"unpack it on the host, and give the plain tar file.")
 	}
 	if regexp.MustCompile(`(?i)\.(tar|` + compressed + `)$`).MatchString(inventory.Clean(s.URL)) {
@@ -50,7 +50,7 @@ func (m Model) Use(s Sources) error {
 	case s == Sources{}:
 		return nil
 	case m.Field("bootstrapSpec.kind") != "K0sWorkerConfig":
-		return fmt.Errorf("%s has no K0sWorkerConfig; leave out the flags for k0s and images, or choose another model with --like", m.GetName())
+		return fmt.Errorf("%s has no K0sWorkerConfig; leave out the flags for k0s and images, or choose another template with --like", m.GetName())
 	case s.Preinstalled && s.URL != "":
 		return errors.New("--k0s-preinstalled cannot be combined with --k0s-url; give one of them")
 	}
@@ -81,9 +81,9 @@ func plainURL(flag, typed, example string) (*url.URL, error) {
 	address, err := url.Parse(text)
 	switch {
 	case len(text) > 2000 || err != nil || address.Hostname() == "" || address.Scheme != "https" && address.Scheme != "http":
-		return nil, fmt.Errorf("%s is no URL of up to 2000 characters that begins with https:// or http://; give one like %s", flag, example)
+		return nil, fmt.Errorf("%s must be an http(s) URL of at most 2000 characters, for example %s", flag, example)
 	case address.User != nil:
-		return nil, fmt.Errorf("%s has a login, which every host and k0smotron's log would get; give a URL that needs none", flag)
+		return nil, fmt.Errorf("%s contains credentials, which would be exposed on every host and in k0smotron's log; use a URL without them", flag)
 	case !regexp.MustCompile(`^[\w.:/@%+=,~-]+$`).MatchString(text):
 		return nil, fmt.Errorf("%s has a space, a query or shell syntax; give a URL of letters, digits and .:/@%%+=,~_- like %s", flag, example)
 	}
@@ -99,7 +99,7 @@ func (m Model) useBundle(typed string) error {
 	bundle := path.Clean(inventory.Clean(typed))
 	switch {
 	case len(bundle) > 1000 || !regexp.MustCompile(`^/[\w.+/-]+$`).MatchString(bundle):
-		return fmt.Errorf("--image-bundle %.80q: give the absolute path of one file on the host, of letters, digits and ._+-, like /opt/k0s/images.tar", bundle)
+		return fmt.Errorf("--image-bundle %.80q: give the absolute path of one file on the host, using only letters, digits and ._+-, like /opt/k0s/images.tar", bundle)
 	case regexp.MustCompile(`^/(home|root|run|media|mnt|tmp|var/tmp|var/lib/k0s)(/|$)`).MatchString(bundle):
 		return fmt.Errorf("--image-bundle %.80q is in a directory that is hidden from k0s or is emptied; move it, for example to /opt/k0s", bundle)
 	case strings.Contains(m.bootstrap(), "--data-dir"):
@@ -143,7 +143,7 @@ func (m Model) setFile(name, content string) error {
 	const field = "bootstrapSpec.spec.files"
 	files, _, err := unstructured.NestedSlice(m.Object, inSpec(field)...)
 	if err != nil {
-		return fmt.Errorf("spec.%s of %s is no list; correct it", field, m.GetName())
+		return fmt.Errorf("spec.%s of %s must be a list", field, m.GetName())
 	}
 	files = slices.DeleteFunc(files, func(file any) bool {
 		fields, _ := file.(map[string]any)
