@@ -45,7 +45,7 @@ jobs:
         with:
           go-version-file: go.mod
       # As root, because the tests with a real node need it. With CI set, a skipped test is a failure.
-      - run: sudo --preserve-env env "PATH=$PATH" make --keep-going test test-slow test-race test-demo
+      - run: sudo --preserve-env env "PATH=$PATH" make --keep-going test test-slow test-race test-settings test-demo
 
   release:
     if: github.ref_type == 'tag'
