@@ -34,7 +34,7 @@ func TestCleanUp_WorksAcrossVersions(t *testing.T) {
 		"join after an upgrade":     {joinEarlier, func(h *host) { join(h); cleanUp(h) }},
 		"clean-up after a downgrade": {join, func(h *host) {
 			_, output := h.sh(t, "-c", "machine=ws-1 root=$0\n"+script("clean")+"clean_up; rm -r $root"+directory, h.root)
-			require.NotContains(t, output, "not found")
+			require.NotRegexp(t, ": (command )?not found", output, "the shell lacks a function")
 		}},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
