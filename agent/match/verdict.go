@@ -8,7 +8,7 @@ const (
 	IgnoredSelf         Ignored = "the agent itself"
 	IgnoredZombie       Ignored = "a zombie: it has ended"
 	IgnoredKernelThread Ignored = "a kernel thread"
-	IgnoredKernelHelper Ignored = "a user-mode helper of the kernel, whose arguments may quote a pod"
+	IgnoredKernelHelper Ignored = "a user-mode helper of the kernel, whose arguments may contain text from a pod"
 	IgnoredPod          Ignored = "a process of one of the cluster's pods"
 	IgnoredMachinery    Ignored = "a component of the node, such as the kubelet"
 	IgnoredUpdates      Ignored = "an update service of the system"

@@ -71,7 +71,7 @@ func (r *Reclaimer) updateVeto() {
 	}
 	r.vetoed = vetoed
 	if err := r.opts.Guard.SetVeto(vetoed); err != nil {
-		r.opts.Log.Warn("recording whether the controller forbids a local removal failed", "error", err)
+		r.opts.Log.Warn("could not record whether the controller allows this host to stop the pods itself", "error", err)
 	}
 }
 

@@ -62,12 +62,12 @@ func systemPodsFail(t *testing.T, i *installation) {
 	put(t, i.ChildAdmin, router("ws-1", waiting("kube-router", "CrashLoopBackOff")))
 	put(t, i.ChildAdmin, router("ws-2", waiting("kube-router", "CrashLoopBackOff")))
 	i.finds(t, `warning system-pods: kube-router fails in cluster team-a-child: CrashLoopBackOff.*port 8080 \[ws-1 ws-2\] => `+
-		`on it: kubectl -n kube-system logs -p router-ws-1 -c kube-router`)
+		`on the child cluster: kubectl -n kube-system logs -p router-ws-1 -c kube-router`)
 
 	const nodeIs = `patch node %s --subresource=status -p {"status":{"conditions":[{"type":"Ready","status":"%s"}]}}`
 	kubectl(t, i.Child, fmt.Sprintf(nodeIs, "ws-1", "Unknown"), fmt.Sprintf(nodeIs, "ws-2", "False"))
 	put(t, i.ChildAdmin, router("ws-2", waiting("kube-router", "ImagePullBackOff")))
-	i.finds(t, `warning system-pods: kube-router fails .*: ImagePullBackOff \[ws-2\] => on it: kubectl -n kube-system describe pod router-ws-2`)
+	i.finds(t, `warning system-pods: kube-router fails .*: ImagePullBackOff \[ws-2\] => on the child cluster: kubectl -n kube-system describe pod router-ws-2`)
 
 	for _, node := range []string{"ws-1", "ws-2"} {
 		kubectl(t, i.Child, fmt.Sprintf(nodeIs, node, "True"))
@@ -101,19 +101,19 @@ func dnsFails(t *testing.T, i *installation) {
 	const nodesAre = `patch node ws-1 ws-2 --subresource=status -p {"status":{"conditions":[{"type":"Ready","status":"%s"}]}}`
 	const taints = `-n team-a patch sm ws-1 ws-2 --type=merge -p {"spec":{"nodeTaints":%s}}`
 	remove(t, i.ChildAdmin, dns("", ""))
-	i.finds(t, `warning dns: cluster team-a-child has no running DNS: no pod in kube-system .* => on it: kubectl -n kube-system describe deployment coredns`)
+	i.finds(t, `warning dns: cluster team-a-child has no running DNS: no pod in kube-system .* => on the child cluster: kubectl -n kube-system describe deployment coredns`)
 
 	put(t, i.ChildAdmin, dns("ws-1", waiting("kube-dns", "ContainerCreating")))
 	i.finds(t)
 
 	put(t, i.ChildAdmin, dns("", "conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable}]"))
-	i.finds(t, `warning dns: .*no running DNS: the pod cannot be scheduled .* => on it: kubectl -n kube-system describe pod coredns-1`)
+	i.finds(t, `warning dns: .*no running DNS: the pod cannot be scheduled .* => on the child cluster: kubectl -n kube-system describe pod coredns-1`)
 
 	kubectl(t, i.Child, fmt.Sprintf(nodesAre, "Unknown"))
 	i.finds(t) // by day, no pod needs it
 
 	kubectl(t, i.Management, fmt.Sprintf(taints, `[{"key":"desk","effect":"NoSchedule"}]`))
-	i.finds(t, `warning dns: .*do not tolerate spec.nodeTaints; add a worker that is never lent .* => on it: kubectl .* describe pod coredns-1`)
+	i.finds(t, `warning dns: .*do not tolerate spec.nodeTaints; add a worker that is never lent .* => on the child cluster: kubectl .* describe pod coredns-1`)
 
 	put(t, i.ChildAdmin, dns("server", running))
 	i.finds(t)
@@ -128,7 +128,7 @@ func podsEscapeTheFirewall(t *testing.T, i *installation) {
 	i.finds(t)
 
 	put(t, i.ChildAdmin, job(running+", podIP: 10.88.0.5"))
-	i.finds(t, `warning firewall: pods of cluster team-a-child are outside kube-router's network.* \[ws-2\] => on it: kubectl -n default delete pod job`)
+	i.finds(t, `warning firewall: pods of cluster team-a-child are outside kube-router's network.* \[ws-2\] => on the child cluster: kubectl -n default delete pod job`)
 
 	kubectl(t, i.Management, fmt.Sprintf(isolation, "Files"))
 	i.finds(t)
@@ -187,7 +187,7 @@ func kubeconfigHasFewRights(t *testing.T, i *installation) {
 	kubectl(t, i.Child, "create clusterrole limited --verb=list --resource=nodes,pods,namespaces", "create clusterrolebinding limited --clusterrole=limited --user=limited")
 	put(t, i.ChildAdmin, router("ws-1", waiting("kube-router", "CrashLoopBackOff")))
 	i.finds(t, `warning children: not checked: .*DaemonSets.*`,
-		`warning namespaces: not checked: the kubeconfig of cluster team-a-child may not read APIServices .* => on it: kubectl get -A apiservices`,
+		`warning namespaces: not checked: the kubeconfig of cluster team-a-child has no permission to read APIServices .* => on the child cluster: kubectl get -A apiservices`,
 		`warning system-pods: kube-router fails .*`)
 	put(t, i.ChildAdmin, router("ws-1", running))
 	i.useKubeconfig(t, i.Child.Kubeconfig)
@@ -200,7 +200,7 @@ func aggregatedAPIFails(t *testing.T, i *installation) {
 	put(t, i.Admin, metrics)
 	i.finds(t, `warning namespaces: no namespace of the management cluster can be deleted.* => kubectl describe apiservice v1beta1.metrics.k8s.io`,
 		`warning namespaces: no namespace of cluster team-a-child can be deleted, because the API v1beta1.metrics.k8s.io does not answer \(ServiceNotFound\).*`+
-			`--disable-components=metrics-server.* => on it: kubectl delete apiservice v1beta1.metrics.k8s.io`)
+			`--disable-components=metrics-server.* => on the child cluster: kubectl delete apiservice v1beta1.metrics.k8s.io`)
 	remove(t, i.ChildAdmin, metrics)
 	remove(t, i.Admin, metrics)
 }
@@ -210,5 +210,5 @@ func namespaceTerminates(t *testing.T, i *installation) {
 	kubectl(t, i.Child, "delete namespace 5spot-system --wait=false",
 		`patch namespace 5spot-system --subresource=status -p {"status":{"conditions":[{"type":"NamespaceDeletionDiscoveryFailure","status":"True"}]}}`)
 	i.finds(t, `error namespaces: 5spot-system is Terminating in the management cluster.* => kubectl describe namespace 5spot-system`,
-		`error namespaces: 5spot-system is Terminating in cluster team-a-child.*an aggregated API does not answer .* => on it: kubectl get apiservices`)
+		`error namespaces: 5spot-system is Terminating in cluster team-a-child.*an aggregated API does not answer .* => on the child cluster: kubectl get apiservices`)
 }

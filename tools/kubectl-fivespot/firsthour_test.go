@@ -100,7 +100,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 
 	kubectl(`-n lab patch sm ws-1 --type=merge --subresource=status -p {"status":{"conditions":` +
 		`[{"type":"TemplatesValid","status":"False","reason":"UnknownFields","message":"","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}`)
-	finds(check.Warning, "templates warning the provider drops unknown fields")
+	finds(check.Warning, "templates warning a template has unknown fields, which the provider drops")
 
 	_, err = fivespot("lend", "ws-2", "--address=127.0.0.2", "--like=ws-1")
 	require.NoError(t, err)

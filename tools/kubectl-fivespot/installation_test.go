@@ -165,7 +165,7 @@ func (i *installation) useKubeconfig(t *testing.T, kubeconfig []byte) {
 func (s *server) withoutKubeconfig(t require.TestingT, text string) string {
 	flag := " --kubeconfig=" + s.owner
 	for line := range strings.Lines(text) {
-		isForManagement := strings.Contains(line, "kubectl ") && !strings.Contains(line, "on it: ")
+		isForManagement := strings.Contains(line, "kubectl ") && !strings.Contains(line, "on the child cluster: ")
 		require.Equal(t, isForManagement || strings.Contains(line, "clusterctl "), strings.Contains(line, flag), line)
 	}
 	return strings.ReplaceAll(text, flag, "")

@@ -115,8 +115,8 @@ func TestLend_CreatesNothingAfterMistakeOrDryRun(t *testing.T) {
 	api := withModel(t)
 	from := func(row string) string { return "--like=ws-1 --from=" + file(t, "name,address\nws-2,ws-2.test\n"+row) }
 	for args, want := range map[string]string{
-		from("ws-3,WS-1.test."):                       ":3: ws-3 has the address ws-1.test:2222 of ws-1",
-		from("ws-3,ws-2.test"):                        ":3: ws-3 has the address ws-2.test:2222 of ws-2",
+		from("ws-3,WS-1.test."):                       ":3: ws-3 has the same address as ws-1 (ws-1.test:2222)",
+		from("ws-3,ws-2.test"):                        ":3: ws-3 has the same address as ws-2 (ws-2.test:2222)",
 		from("WS-2,ws-3.test"):                        ":3: ws-2 is listed twice",
 		from("ws-1,ws-3.test"):                        ":3: ws-1 exists with the address",
 		from("") + " --ssh-secret=typo":               "the Secret typo of ws-2 does not exist",

@@ -101,7 +101,7 @@ func (o *lendOptions) check(names []string) error {
 	o.dryRun = strings.ToLower(o.dryRun)
 	for field := range o.columns {
 		if o.from == "" || o.host[field] == nil && field != inventory.Name {
-			return fmt.Errorf("--column %s: give --from, and one of the fields name, %s", field, strings.Join(slices.Sorted(maps.Keys(o.host)), ", "))
+			return fmt.Errorf("--column %s: the flag requires --from, and takes FIELD=TITLE with one of these fields: name, %s", field, strings.Join(slices.Sorted(maps.Keys(o.host)), ", "))
 		}
 	}
 	mode := slices.IndexFunc(names, func(name string) bool { return name == "client" || name == "server" })

@@ -112,7 +112,7 @@ func (p *plugin) timeline(ctx context.Context, name string) error {
 	return p.print(found, func(to io.Writer) error {
 		p.screen.wrap(to, "", fmt.Sprintf("Node %s left on %s (%s):", last.NodeName, found.Start.In(p.now().Location()).Format(minutes), last.reason))
 		if earlier := found.Start.Sub(last.requested); earlier > 0 {
-			p.screen.wrap(to, "  ", fmt.Sprintf("The request is dated %s earlier: the workstation's clock is behind, or the request had to wait.", earlier.Round(time.Second)))
+			p.screen.wrap(to, "  ", fmt.Sprintf("The request is dated %s before the controller saw it: the workstation's clock is behind, or the request was delayed.", earlier.Round(time.Second)))
 		}
 		if err := timeline.Write(to, found.Start, steps); err != nil {
 			return err

@@ -175,7 +175,7 @@ func inspectChild(ctx context.Context, api kubernetes.Interface, lent []string) 
 	case apierrors.IsNotFound(err):
 		return slices.Concat(found, warning("the agent is not installed", installChild), podSecurity(ctx, api)), nil
 	case apierrors.IsForbidden(err):
-		return warning("not checked: the kubeconfig may not read DaemonSets", forChild+"kubectl -n 5spot-system get daemonsets"), nil
+		return warning("not checked: the kubeconfig has no permission to read DaemonSets", forChild+"kubectl -n 5spot-system get daemonsets"), nil
 	case err != nil:
 		return nil, err
 	}

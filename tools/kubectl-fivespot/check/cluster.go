@@ -35,5 +35,5 @@ func (c cluster) unchecked(kinds string, err error) []Finding {
 	if c.child == "" || !apierrors.IsForbidden(err) {
 		return unchecked(kinds+" of "+c.title(), err)
 	}
-	return warning("not checked: the kubeconfig of "+c.title()+" may not read "+kinds, c.command("kubectl get -A "+strings.ToLower(kinds)))
+	return warning("not checked: the kubeconfig of "+c.title()+" has no permission to read "+kinds, c.command("kubectl get -A "+strings.ToLower(kinds)))
 }

@@ -54,7 +54,7 @@ func (c *Checker) templates(sm *machine) (found []Finding) {
 	switch valid := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionTemplatesValid); {
 	case valid == nil || valid.Status == metav1.ConditionTrue:
 	case valid.Reason == v1alpha1.ReasonUnknownFields:
-		found = append(found, warning("the provider drops unknown fields", explained(valid.Type))...)
+		found = append(found, warning("a template has unknown fields, which the provider drops", explained(valid.Type))...)
 	default:
 		found = append(found, failure("the next Machine cannot be created", explained(valid.Type))...)
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // forChild begins a command for a child cluster.
-const forChild = "on it: "
+const forChild = "on the child cluster: "
 
 // inNamespace ends a command for a machine. With -A it remains a placeholder, because one finding
 // can cover several namespaces.

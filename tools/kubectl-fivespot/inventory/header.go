@@ -114,9 +114,9 @@ func (h *header) whyNot(chosen map[string]string) error {
 		switch {
 		case chosen[field] == "":
 		case len(h.columns) == 0:
-			return fmt.Errorf("no header found with the title %.40q of --column %s; correct it, or add a row with titles", chosen[field], field)
+			return fmt.Errorf("--column %s: no header found with the title %.40q; correct the title, or add a header row", field, chosen[field])
 		default:
-			return fmt.Errorf("no column has the title %.40q of --column %s; choose one of %.40q", chosen[field], field, h.cells)
+			return fmt.Errorf("--column %s: no column has the title %.40q; choose one of %.40q", field, chosen[field], h.cells)
 		}
 	}
 	return errors.New("no header found; add a row with the titles name and address above the hosts, or give its titles with --column")

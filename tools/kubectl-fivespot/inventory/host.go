@@ -151,7 +151,7 @@ func (h Host) validate() error {
 	case h.KeyFile != "" && h.KeySecret != "":
 		return fmt.Errorf("%s has both %s and %s; remove one of the two", h.Name, KeyFile, KeySecret)
 	case h.KeySecret != "" && !isName(h.KeySecret):
-		return fmt.Errorf("%s is not the name of a Secret; give a file as %s", KeySecret, KeyFile)
+		return fmt.Errorf("the value of %s is not a valid Secret name; for a key file, use %s", KeySecret, KeyFile)
 	case zoneErr != nil:
 		return fmt.Errorf("timezone %.80q is unknown; give an IANA name, for example Europe/Zurich", h.Timezone)
 	}

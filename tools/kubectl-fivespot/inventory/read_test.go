@@ -39,9 +39,9 @@ func TestRead_TakesTheChosenOfSimilarColumns(t *testing.T) {
 		{similar, "ip wifi", "192.0.2.4", ""},
 		{"Name,IP (LAN)\nws-1,192.0.2.1", "IP", "192.0.2.1", ""},
 		{"Name,IP\nws-1,192.0.2.1", "IP (LAN)", "192.0.2.1", ""},
-		{"Name,IP (VPN)\nws-1,192.0.2.1", "IP (LAN)", "", `no column has the title "IP (LAN)" of --column address; choose one of ["Name" "IP (VPN)"]`},
-		{"Assets of floor 2 in May\nName;IP\nws-1;192.0.2.1", "Cable", "", `"Cable" of --column address; choose one of ["Name" "IP"]`},
-		{"ws-1,192.0.2.1", "Cable", "", `no header found with the title "Cable" of --column address`},
+		{"Name,IP (VPN)\nws-1,192.0.2.1", "IP (LAN)", "", `--column address: no column has the title "IP (LAN)"; choose one of ["Name" "IP (VPN)"]`},
+		{"Assets of floor 2 in May\nName;IP\nws-1;192.0.2.1", "Cable", "", `--column address: no column has the title "Cable"; choose one of ["Name" "IP"]`},
+		{"ws-1,192.0.2.1", "Cable", "", `--column address: no header found with the title "Cable"`},
 		{"Name,IP (VPN),IP (LAN)\n", "IP", "", `two columns match the field address, "IP (VPN)" and "IP (LAN)"; choose one with --column 'address=TITLE'`},
 		{"Name,IP (LAN),IP (LAN)\n", "IP (LAN)", "", "rename one"},
 	} {

@@ -139,5 +139,5 @@ func (m Model) endpoint() string {
 }
 
 func (m Model) sameAddress(other string) error {
-	return fmt.Errorf("%s has the address %s of %s; correct or remove one", m.GetName(), m.endpoint(), other)
+	return fmt.Errorf("%s has the same address as %s (%s); correct or remove one", m.GetName(), other, m.endpoint())
 }

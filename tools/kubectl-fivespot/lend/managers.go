@@ -33,5 +33,6 @@ func (m *Machine) KeepRuntimeFields(ctx context.Context, c client.Client) error 
 	if err == nil || apierrors.IsForbidden(err) || apierrors.IsConflict(err) {
 		return nil
 	}
-	return fmt.Errorf("%s was created, but follow docs/guides/gitops.md#move-existing-machines-into-git before Flux manages it: %w", m.GetName(), err)
+	return fmt.Errorf("%s was created, but setting its field manager failed: %w; "+
+		"before Flux manages it, follow docs/guides/gitops.md#move-existing-machines-into-git", m.GetName(), err)
 }
