@@ -6,14 +6,16 @@
 # in a scratch network namespace, and compares how nft lists the two.
 
 # without_spelling removes from a listing of nft what iptables changes without an effect on packets:
-# comments, counters, and synonyms, which also differ between its versions.
+# comments, counters, and synonyms, which also differ between its versions. It moves the protocol to
+# the front, and first marks a rate limit for which that would matter.
 without_spelling() {
   sed -E 's/[[:space:]]+/ /g; s/$/ /
     s/ comment "[^"]*" $/ /; s/ xt match "?comment"? / /g
     s/ counter( packets [0-9]+ bytes [0-9]+)? / /g
-    s/ ip protocol / meta l4proto /
+    s/ ip protocol / meta l4proto /g
     s/ ([io]if) ((!= )?"lo")/ \1name \2/g
     s/ l4proto 6 / l4proto tcp /; s/ l4proto 17 / l4proto udp /
+    /(l4proto|[sd]port|flags) .* limit /!s/ limit / limit of-all-protocols /
     / tcp ([sd]port|flags) /{ s/ meta l4proto tcp / /; s/^/ meta l4proto tcp/; }
     / udp [sd]port /{ s/ meta l4proto udp / /; s/^/ meta l4proto udp/; }
     s/(( snaplen [0-9]+| queue-threshold [0-9]+)+)( group [0-9]+)/\3\1/
@@ -25,12 +27,13 @@ without_spelling() {
 # another form than later versions, and omits the later form when it saves.
 #
 # iptables merges the ports and flags of a rule into one match. So a second match on the same port
-# stays in the listing, as do matches on both sides of a rate limit, and an empty range.
+# stays in the listing, as do matches on both sides of a rate limit or after a log, and an empty range.
 without_safe_matches() {
   ports='([!<]= |> )?[0-9]+(-[0-9]+)?' hex='0x[0-9a-f]+' flag='(fin|syn|rst|psh|ack|urg|0x0)'
   flags="[(]?$flag((,| ?[|] ?)$flag)*[)]?"
   sed -E "s# (meta )?mark ((&|and) $hex )?([!=]= )?$hex(/[0-9]+)?##g
-    /([sd]port|flags) .* limit .* ([sd]port|flags) /b
+    /(tcp|udp) ([sd]port|flags) .* limit .* (tcp|udp) ([sd]port|flags) /b
+    / log .* (tcp|udp) ([sd]port|flags) /b
     /port > 65535 /b
     s# (tcp|udp) sport $ports # #
     s# (tcp|udp) dport $ports # #
@@ -57,7 +60,7 @@ comparable() {
         $0 = substr($0, RLENGTH + 1)
       }
       print place, "then", $0
-    }' | sort
+    }' | sort -u
 }
 
 # iptables_for FAMILY prints the name of the iptables that works on nftables. The tables of the

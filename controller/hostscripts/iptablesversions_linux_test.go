@@ -58,7 +58,7 @@ func TestJoin_RefusesMatchesThatNoIptablesVersionKeeps(t *testing.T) {
 		for _, rule := range []string{
 			"tcp dport { 22, 179 }", "tcp dport != 22 tcp dport != 23", "tcp dport & 0xff00 == 256", "tcp dport > 65535",
 			"udp dport 53 udp length 30", "meta mark { 5, 9 }", "tcp flags & syn == syn tcp flags & fin == 0",
-			"tcp flags & syn == syn limit rate 1/second tcp dport 22",
+			"tcp flags & syn == syn limit rate 1/second tcp dport 22", "limit rate 1/second tcp flags syn",
 		} {
 			t.Run(version+" "+rule, func(t *testing.T) {
 				t.Parallel()
@@ -104,6 +104,8 @@ func TestFirewall_ListingsOfOldAndNewIptablesCompareEqual(t *testing.T) {
 			"mark 0x5":                     "meta mark 0x00000005",
 			"mark and 0xff0000 != 0x40000": "meta mark & 0x00ff0000 != 0x00040000",
 			"meta l4proto tcp tcp dport 80 tcp flags != syn / fin,syn,rst,ack": "tcp flags & (fin | syn | rst | ack) != syn tcp dport 80",
+			"meta l4proto icmp ip protocol icmp":                               "ip protocol icmp ip protocol icmp",
+			"tcp flags syn / syn limit rate 3/minute log flags skuid":          "tcp flags & syn == syn limit rate 3/minute log flags skuid",
 			"log snaplen 64 queue-threshold 5 group 100":                       "log group 100 snaplen 64 queue-threshold 5",
 		} {
 			require.Equal(t, normalized(older+" accept"), normalized(newer+" accept"))
