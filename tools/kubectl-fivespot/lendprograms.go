@@ -33,10 +33,15 @@ func (o *lendOptions) entries() any {
 // splitPrograms splits one value of --programs, which may have been pasted from a manifest.
 func splitPrograms(value string) []string {
 	value = regexp.MustCompile(`^\s*"?killIfCommands"?:`).ReplaceAllString(value, "")
+	// A block list that has lost its line breaks would be one entry, or end at its first comment.
+	if trimmed := strings.TrimSpace(value); strings.HasPrefix(trimmed, "- ") && !strings.Contains(trimmed, "\n") {
+		value = strings.ReplaceAll(trimmed, " - ", "\n- ")
+	}
 	if items, ok := yamlStrings(value); ok {
 		return items
 	}
 	// Some lists are clear although YAML does not read them as strings, such as [comm: code, yes].
+	value = regexp.MustCompile(`(?m)(^|\s)# .*$`).ReplaceAllString(value, "")
 	value = regexp.MustCompile(`^\[([^\[\]]*)\]$`).ReplaceAllString(inventory.Clean(value), "$1")
 	value = regexp.MustCompile(`(?m)^\s*- `).ReplaceAllString(value, "")
 	return strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(",;\r\n", r) })

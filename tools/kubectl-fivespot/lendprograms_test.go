@@ -26,6 +26,8 @@ func TestLend_ReadsPastedLists(t *testing.T) {
 		"YAML block":              "- comm:idea  # an IDE, by name\r\n    - 'steam'",
 		"YAML with its key":       "  killIfCommands: [comm:idea, steam]   # pods, never the program",
 		"YAML block with its key": "killIfCommands:\n- comm:idea\n- steam",
+		"without the first dash":  "comm:idea  # an IDE, by name\n    - steam  # games",
+		"without line breaks":     "- comm:idea  # an IDE    - steam  # games",
 		"JSON":                    `["comm:idea","steam"]`,
 		"indented JSON":           "\"killIfCommands\": [\n\t\"comm:idea\",\n\t\"steam\"\n]",
 		"typographic quotes":      "\ufeff[“comm:idea”,\u00a0“steam”]",
