@@ -105,15 +105,23 @@ func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool)
 	return "", false
 }
 
-// FailedPast reports whether a failed join has passed the check that caused an earlier refusal. Another
-// refusal only proves that the upload has worked, because the host stops at the first check that fails.
+// FailedPast reports whether a failed join has passed the check that caused an earlier refusal.
 func FailedPast(failureMessage, refusalMessage string) bool {
 	if exitStatus(failureMessage) == 0 {
 		return false
 	}
 	reason, refused := JoinRefusal(failureMessage)
-	uploadWorks := refusalMessage == HostNotWritable.Message() && reason != HostNotWritable
-	return !refused || uploadWorks
+	if !refused {
+		return true
+	}
+	// The host stops at the first check that fails. This is their order in join.sh, up to the last
+	// refusal that ends by itself.
+	order := []JoinRefusalReason{
+		HostNotWritable, ToolMissing, ResetFailed, KeptByOwner, HostUnchecked, ProgramRuns, OtherK0s, OtherKubelet,
+		PortInUse, FirewallUntested, FirewallAtRisk, DiskFull, ForeignFiles, OnBattery, ReserveTooLarge, MemoryInUse,
+	}
+	passed := order[:max(0, slices.Index(order, reason))]
+	return slices.ContainsFunc(passed, func(check JoinRefusalReason) bool { return check.Message() == refusalMessage })
 }
 
 // NeedsPerson reports whether the refusal lasts until the host or the spec is corrected. The other

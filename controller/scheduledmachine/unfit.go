@@ -46,6 +46,10 @@ func (s *scope) showEarlierRefusal() bool {
 		return false
 	}
 	s.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonHostRefuses, status.EarlierRefusal(unfit)))
+	// Ready may have been True earlier in this reconcile. A new time would cause a status write.
+	if was := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionReady); was != nil && was.Status == metav1.ConditionFalse {
+		meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionReady).LastTransitionTime = was.LastTransitionTime
+	}
 	return true
 }
 

@@ -63,6 +63,18 @@ func TestUnfitHost_StaysReportedWithoutProofOfARepair(t *testing.T) {
 	})
 }
 
+func TestUnfitHost_CausesNoWritesWhileTheScheduleIsClosed(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.sleepUnfit()
+		d.PowerOn()
+		d.spec(specClosed)
+		d.w.Pass(30 * time.Minute)
+		before := d.SM().ResourceVersion
+		d.w.Always("it is reported", time.Hour, d.isUnfit)
+		require.Equal(t, before, d.SM().ResourceVersion)
+	})
+}
+
 func TestUnfitHost_IsForgotten(t *testing.T) {
 	each(t, map[string]func(hostFixture){
 		"it joins":    func(d hostFixture) { d.Refusal = 0; d.PowerOn() },
@@ -84,6 +96,10 @@ func TestUnfitHost_IsForgottenWhenALaterStepFails(t *testing.T) {
 		"a download after a full disk": func(d hostFixture) {
 			d.sleepUnfit()
 			d.Refusal = hostscripts.StatusNoDownload
+		},
+		"the battery after a full disk": func(d hostFixture) {
+			d.sleepUnfit()
+			d.Refusal = hostscripts.StatusOnBattery
 		},
 		"the owner after an upload": func(d hostFixture) {
 			d.Break(sim.NoSudo)
