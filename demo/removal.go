@@ -68,8 +68,8 @@ func (d *demo) startWatcher(ctx context.Context) (*watcher, error) {
 func (d *demo) writeConfig() error {
 	config := reclaim.Config{MatchCommands: d.sm.Spec.KillIfCommands, PollIntervalMS: 100}
 	if pids, _ := exec.Command("pgrep", "-d,", "-x", strings.Join(config.MatchCommands, "|")).Output(); len(pids) > 0 {
-		d.say("%v is already running on this machine (pid %s): the watcher matches the path of the demo's own java",
-			config.MatchCommands, strings.TrimSpace(string(pids)))
+		d.say("%s is already running on this computer (pid %s), so the demo reacts only to the java that it starts itself",
+			strings.Join(config.MatchCommands, " or "), strings.TrimSpace(string(pids)))
 		config.MatchCommands, config.MatchArgvSubstrings = nil, []string{d.java()}
 	}
 	content, err := config.Encode()
