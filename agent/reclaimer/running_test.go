@@ -39,6 +39,7 @@ func TestReclaimer_ReportsRunningProgramsOfANewEntry(t *testing.T) {
 	a.records <- ideaRunning
 	want := stateWith(bothConfig, `,"alreadyRunning":["idea"]`)
 	require.Eventually(t, func() bool { return a.stateWithoutTime() == want }, waitTimeout, time.Millisecond)
+	a.turn()
 	require.Empty(t, a.requests())
 	require.Contains(t, a.status(), `already running, triggers a reclaim at its next start: ["idea"]`)
 	require.Contains(t, a.logged(), "entries=[idea]")
