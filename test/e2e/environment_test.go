@@ -207,7 +207,8 @@ func (s *environment) explain() {
 	log, _ := s.host.Output("sh", "-c", "tail -n 20 /var/log/pods/"+reclaim.Namespace+"_*/*/*.log")
 	machines, _ := s.env.Management.RunKubectl(context.Background(), "get", "sm,machines,events", "-A")
 	unit, _ := s.host.Output("systemctl", "status", agentUnit, "k0sworker", "5spot-guard", "--lines=20", "--no-pager")
-	s.Logf("%s\n\n%s\n\n%s\n\n%s\n\n%s", pods, events, log, machines, unit)
+	processes, _ := s.host.Output("ps", "-e", "-o", "pid,stat,etime,slice:22,unit:30,comm")
+	s.Log(strings.Join([]string{pods, events, log, machines, unit, processes}, "\n\n"))
 }
 
 // machine returns the ScheduledMachine.
