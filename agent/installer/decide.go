@@ -71,7 +71,7 @@ func Decide(f Facts) Verdict {
 	v := f.wanted()
 	if v.Answer == Uninstall && f.replaced() {
 		return Verdict{Answer: HandsOff, Why: fmt.Sprintf("the agent was installed for a Node with UID %s, but the current Node has UID %s (%s): "+
-			"run `sudo 5spot-reclaim-agent uninstall` on this host, or set spec.killIfCommands to keep the agent", f.Record.NodeUID, node.UID, v.Why)}
+			"run `sudo 5spot-reclaim-agent uninstall` on this host, or restore spec.killIfCommands and the DaemonSet to keep the agent", f.Record.NodeUID, node.UID, v.Why)}
 	}
 	return v
 }

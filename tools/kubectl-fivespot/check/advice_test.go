@@ -20,7 +20,7 @@ func TestOrDedicated_OffersOnlyAValidSetting(t *testing.T) {
 func TestExplained_NamesTheCheckedNamespace(t *testing.T) {
 	for namespace, want := range map[string]string{"team-a": "team-a", "": "NAMESPACE"} {
 		next := (&Checker{Namespace: namespace}).withNamespace(warning("", explained("Ready")))[0].Next
-		require.Contains(t, next, "kubectl describe sm NAME -n "+want+";")
+		require.Contains(t, next, "kubectl describe sm NAME -n "+want+" # docs/")
 	}
 }
 

@@ -152,6 +152,7 @@ func waking(sm *machine) []Finding {
 		"use the broadcast address of the host's subnet, for example 192.0.2.255")
 }
 
+// explained returns the next step for a reason. The line can be pasted into a shell.
 func explained(reason string) string {
-	return "kubectl describe sm NAME" + inNamespace + "; docs/on-call.md#" + strings.ToLower(reason)
+	return "kubectl describe sm NAME" + inNamespace + " # docs/on-call.md#" + strings.ToLower(reason)
 }

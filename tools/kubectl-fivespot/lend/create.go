@@ -77,7 +77,7 @@ func (m *Machine) provideSecret(ctx context.Context, c client.Client) error {
 	case err != nil:
 		return c.Create(ctx, m.Secret.DeepCopy())
 	case !reflect.DeepEqual(stored.Object["data"], m.Secret.Object["data"]):
-		return fmt.Errorf("the Secret %s exists with another key; delete it, or use it with --ssh-secret %[1]s", name)
+		return fmt.Errorf("the Secret %s holds a different SSH key; delete the Secret, or use it by replacing ssh-key with ssh-secret %[1]s", name)
 	}
 	return nil
 }
