@@ -27,17 +27,20 @@ without_spelling() {
 # another form than later versions, and omits the later form when it saves.
 #
 # iptables merges the ports and flags of a rule into one match. So a second match on the same port
-# stays in the listing, as do matches on both sides of a rate limit or after a log, and an empty range.
+# stays in the listing, as do matches on both sides of a rate limit or after a log. So do an empty range
+# and an empty mask of flags, which never match until iptables drops them.
 without_safe_matches() {
-  ports='([!<]= |> )?[0-9]+(-[0-9]+)?' hex='0x[0-9a-f]+' flag='(fin|syn|rst|psh|ack|urg|0x0)'
-  flags="[(]?$flag((,| ?[|] ?)$flag)*[)]?"
-  sed -E "s# (meta )?mark ((&|and) $hex )?([!=]= )?$hex(/[0-9]+)?##g
+  ports='([!<]= |> )?[0-9]+(-[0-9]+)?' hex='0x[0-9a-f]+' flag='(fin|syn|rst|psh|ack|urg)'
+  mask="[(]?$flag((,| ?[|] ?)$flag)*[)]?"
+  flags="($mask|0x0)"
+  sed -E "/ log .* mark (&|and|!=|0x)/b
+    s# (meta )?mark ((&|and) $hex )?([!=]= )?$hex(/[0-9]+)?##g
     /(tcp|udp) ([sd]port|flags) .* limit .* (tcp|udp) ([sd]port|flags) /b
     / log .* (tcp|udp) ([sd]port|flags) /b
     /port > 65535 /b
     s# (tcp|udp) sport $ports # #
     s# (tcp|udp) dport $ports # #
-    s# tcp flags (& $flags [!=]= |(!= )?$flags / |! )?$flags # #"
+    s# tcp flags (& $mask [!=]= $flags|(!= )?$flags / $mask|(! )?$mask) # #"
 }
 
 # comparable turns a listing of nft into sorted lines, each with a rule, its chain and its position.
@@ -156,8 +159,10 @@ check_firewall() {
       continue
     elif [ -n "$obstacle" ]; then
       refuse "$FIREWALL_UNTESTED" "it cannot test whether kube-router would change the nftables table \"$family filter\", because $obstacle, $otherwise"
+    elif has_old_iptables; then
+      otherwise="upgrade iptables if a newer version has written them, $otherwise"
     fi
-    refuse "$FIREWALL_AT_RISK" "kube-router would change its firewall, because $iptables cannot save and restore the nftables table \"$family filter\"; move the rules that were written with nft to another table, $otherwise"
+    refuse "$FIREWALL_AT_RISK" "kube-router would change its firewall, because $iptables cannot save and restore the nftables table \"$family filter\"; move the affected rules to another table if nft has written them, $otherwise"
   done
 }
 

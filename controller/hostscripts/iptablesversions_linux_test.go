@@ -3,6 +3,7 @@ package hostscripts
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -59,6 +60,7 @@ func TestJoin_RefusesMatchesThatNoIptablesVersionKeeps(t *testing.T) {
 			"tcp dport { 22, 179 }", "tcp dport != 22 tcp dport != 23", "tcp dport & 0xff00 == 256", "tcp dport > 65535",
 			"udp dport 53 udp length 30", "meta mark { 5, 9 }", "tcp flags & syn == syn tcp flags & fin == 0",
 			"tcp flags & syn == syn limit rate 1/second tcp dport 22", "limit rate 1/second tcp flags syn",
+			"tcp flags 0x0", "tcp dport 22 tcp flags 0x0", "tcp flags & 0 == syn", "log group 5 meta mark 5",
 		} {
 			t.Run(version+" "+rule, func(t *testing.T) {
 				t.Parallel()
@@ -86,6 +88,22 @@ func TestJoin_NamesAnIptablesThatIsTooOldToReadTheTable(t *testing.T) {
 			}
 			require.Equal(t, StatusFirewallUntested, status, output)
 			require.Contains(t, output, "older than 1.8.9")
+		})
+	}
+}
+
+// iptables 1.8.7 also misreads rare rules of a newer one, such as a netmask with gaps.
+func TestJoin_SuggestsAnUpgradeOnlyForAnOldIptables(t *testing.T) {
+	t.Parallel()
+	for version, command := range iptablesVersions(t) {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			h := newHostWithNetfilter(t, os.Getenv("PATH"), chain("ip", "INPUT", "10"))
+			h.useIptables(t, command)
+			_, printed := h.sh(t, "-c", "iptables --version")
+			status, output := h.joinAs(t, Join{})
+			require.Equal(t, StatusFirewallAtRisk, status, output)
+			require.Equal(t, regexp.MustCompile(`v1\.8\.[0-8] `).MatchString(printed), strings.Contains(output, "upgrade iptables"), output)
 		})
 	}
 }
