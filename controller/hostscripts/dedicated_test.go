@@ -107,6 +107,10 @@ func TestDedicated_FollowsLeaseAndUplink(t *testing.T) {
 			usualDHCP + "lend; event deconfig; echo 0 >$state/expiry; event leasefail | tail -n 1; routes; starts",
 			kept + fmt.Sprintf(lost, "no DHCP server has renewed it") + "start k0sworker",
 		},
+		"a kept lease is refused, which udhcpc reports without deconfig": {
+			usualDHCP + "lend; event deconfig; event nak; routes; starts",
+			kept + fmt.Sprintf(lost, "the DHCP server has refused to renew it") + "start k0sworker",
+		},
 		"a kept lease is replaced on another network": {
 			usualDHCP + "lend; event deconfig; event bound" + lease + "; cat $state/address; starts",
 			kept + "192.0.2.101/24\nstart k0sworker\nrestart k0sworker",

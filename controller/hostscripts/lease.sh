@@ -95,36 +95,36 @@ start_k0s() {
   systemctl --no-block --job-mode=fail $action k0sworker
 }
 
-# drop_lost_lease keeps the address while its lease is valid. udhcpc gives up a lease of any length if
-# the renewal after a link flap gets no answer within seconds, and then asks for the same address again.
-drop_lost_lease() {
-  if [ ! -e $state/address ]; then
-    return
-  elif [ -e $state/refused ]; then
-    cause="the DHCP server has refused to renew it"
-  elif [ $(($(now) + EVENT_INTERVAL)) -lt "$(cat $state/expiry)" ]; then
-    echo "The Node keeps $(cat $state/address) until its lease expires"
-    return
-  else
-    cause="no DHCP server has renewed it"
+# lose_lease CAUSE drops the address, if there is one.
+lose_lease() {
+  if [ -e $state/address ]; then
+    echo "The lease of $(cat $state/address) is lost, because $1; the Node is offline until the next lease"
+    drop_address
   fi
-  echo "The lease of $(cat $state/address) is lost, because $cause; the Node is offline until the next lease"
-  drop_address
+}
+
+# drop_expired_lease keeps the address while its lease is valid. udhcpc gives up a lease of any length if
+# the renewal after a link flap gets no answer within seconds, and then asks for the same address again.
+drop_expired_lease() {
+  if [ -e $state/address ] && [ $(($(now) + EVENT_INTERVAL)) -lt "$(cat $state/expiry)" ]; then
+    echo "The Node keeps $(cat $state/address) until its lease expires"
+  else
+    lose_lease "no DHCP server has renewed it"
+  fi
 }
 
 case ${0##*/} in
   bound | renew)
     echo $(($(now) + lease)) >$state/expiry
-    rm -f $state/refused
     set_address || exit
     set_routes
     set_resolver
     start_k0s
     ;;
-  nak) touch $state/refused ;;
-  deconfig) drop_lost_lease ;;
+  nak) lose_lease "the DHCP server has refused to renew it" ;;
+  deconfig) drop_expired_lease ;;
   leasefail)
     echo "No DHCP server offers an address"
-    drop_lost_lease
+    drop_expired_lease
     ;;
 esac
