@@ -107,7 +107,8 @@ func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool)
 
 // FailedPast reports whether a failed join has passed the check that caused an earlier refusal.
 func FailedPast(failureMessage, refusalMessage string) bool {
-	if exitStatus(failureMessage) == 0 {
+	// A status above 128 stands for a signal, for example from a shutdown during the check.
+	if status := exitStatus(failureMessage); status == 0 || status > 128 {
 		return false
 	}
 	reason, refused := JoinRefusal(failureMessage)

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"fmt"
+	"syscall"
 	"testing"
 	"time"
 
@@ -60,6 +61,18 @@ func TestUnfitHost_StaysReportedWithoutProofOfARepair(t *testing.T) {
 		change(d)
 		d.w.Always("it is reported", 30*time.Minute, d.isUnfit)
 		require.Contains(t, fmt.Sprint(check.Machine(d.SM(), time.Now())), "disk is too full")
+	})
+}
+
+func TestUnfitHost_StaysReportedIfAShutdownEndsTheCheck(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.sleepUnfit()
+		d.Refusal = 128 + int(syscall.SIGTERM)
+		d.PowerOn()
+		d.w.Pass(5 * time.Minute)
+		d.PowerOff()
+		d.w.Pass(time.Hour)
+		require.True(t, d.isUnfit())
 	})
 }
 
