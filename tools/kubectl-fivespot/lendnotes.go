@@ -83,13 +83,20 @@ func (o *lendOptions) returnNotes(model lend.Model, earlier string) []string {
 
 // programNotes only warns, because some programs have such names, for example Xorg.
 func (o *lendOptions) programNotes() (notes []string) {
-	entries, _ := o.entries().([]any)
+	entries, isSet := o.entries().([]any)
+	if isSet && len(entries) == 0 {
+		return []string{"Warning: --programs lists no program, so the machine is never reclaimed; list the owner's programs if someone works at this host."}
+	}
+	// What remains of Markdown, of escaped JSON, and of a list without spaces after its dashes.
+	pasted := regexp.MustCompile("^`[^`]*$|^[^`]*`$" + `|^\\"|^-[a-z][^.=]*$`)
 	for _, entry := range entries {
 		name := fmt.Sprint(entry)
 		if command, prefixed := reclaim.NameOnly(name); prefixed {
 			name = command
 		}
 		switch {
+		case pasted.MatchString(name):
+			notes = append(notes, fmt.Sprintf("Warning: %.40q is matched with its punctuation; remove that if it comes from a pasted list.", entry))
 		case strings.Contains(name, "/"), strings.Count(name, ".") > 1: // a path, or a Java class
 		case strings.Contains(name, " "):
 			notes = append(notes, fmt.Sprintf("Warning: %.40q is treated as one program; separate several with commas.", name))

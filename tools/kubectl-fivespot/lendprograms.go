@@ -44,7 +44,7 @@ func splitPrograms(value string) []string {
 	value = regexp.MustCompile(`(?m)(^|\s)# .*$`).ReplaceAllString(value, "")
 	value = regexp.MustCompile(`^\[([^\[\]]*)\]$`).ReplaceAllString(inventory.Clean(value), "$1")
 	value = regexp.MustCompile(`(?m)^\s*- `).ReplaceAllString(value, "")
-	return strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(",;\r\n", r) })
+	return strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(",;\t\r\n", r) })
 }
 
 // yamlStrings returns the items of a YAML or JSON list, and whether all are non-empty strings.

@@ -22,6 +22,7 @@ func TestLend_ReadsPastedLists(t *testing.T) {
 	for name, value := range map[string]string{
 		"commas":                  "comm:idea,steam",
 		"lines":                   "comm:idea\r\nsteam\r\n",
+		"spreadsheet cells":       "comm:idea\tsteam",
 		"YAML in brackets":        " [comm:idea, steam, ] ",
 		"YAML block":              "- comm:idea  # an IDE, by name\r\n    - 'steam'",
 		"YAML with its key":       "  killIfCommands: [comm:idea, steam]   # pods, never the program",
@@ -49,7 +50,10 @@ func TestLend_KeepsTheItemsOfAList(t *testing.T) {
 }
 
 func TestLend_WarnsOfListsThatItCannotRead(t *testing.T) {
-	for _, value := range []string{"[idea, steam", "[idea],[steam]", "[idea steam]", "[idea; steam]", "{idea,steam}", "(idea, steam)", "idea|steam", "[st]team"} {
+	for _, value := range []string{
+		"[idea, steam", "[idea],[steam]", "[idea steam]", "[idea; steam]", "{idea,steam}", "(idea, steam)", "idea|steam", "[st]team",
+		`[\"idea\",\"steam\"]`, "`comm:idea,comm:code`", "-idea\n-steam", "killIfCommands:",
+	} {
 		_, notes := lentPrograms(t, "--programs", value)
 		require.Contains(t, notes, "Warning: ", value)
 	}
