@@ -98,6 +98,7 @@ func TestJoin_RefusesExactlyTheFirewallsThatARestoreChanges(t *testing.T) {
 			"range of addresses":   added("ip saddr 192.0.2.7-192.0.2.9 accept"),
 			"unreadable rule":      added("ct state established counter accept"),
 			"limit before a match": added("limit rate 1/second ip saddr 192.0.2.7 accept"),
+			"mark after a log":     added("log group 5 meta mark 5"),
 			"native chain":         chain("ip", "input", "0; tcp dport 22 drop"),
 			"empty dropping chain": chain("ip", "input", "0; policy drop"),
 			"other priority":       chain("ip", "INPUT", "10"),

@@ -60,7 +60,7 @@ func TestJoin_RefusesMatchesThatNoIptablesVersionKeeps(t *testing.T) {
 			"tcp dport { 22, 179 }", "tcp dport != 22 tcp dport != 23", "tcp dport & 0xff00 == 256", "tcp dport > 65535",
 			"udp dport 53 udp length 30", "meta mark { 5, 9 }", "tcp flags & syn == syn tcp flags & fin == 0",
 			"tcp flags & syn == syn limit rate 1/second tcp dport 22", "limit rate 1/second tcp flags syn",
-			"tcp flags 0x0", "tcp dport 22 tcp flags 0x0", "tcp flags & 0 == syn", "log group 5 meta mark 5",
+			"tcp flags 0x0", "tcp dport 22 tcp flags 0x0", "tcp flags & 0 == syn",
 		} {
 			t.Run(version+" "+rule, func(t *testing.T) {
 				t.Parallel()
