@@ -11,7 +11,7 @@ spec:
   schedule:
     daysOfWeek: [mon-sun]
     hoursOfDay: ["0-23"]
-  killIfCommands: ["comm:idea", "com.intellij.idea.Main"]
+  killIfCommands: ["comm:idea", "comm:fsnotifier", "com.intellij.idea.Main"]
   returnAfter: 10m
   hostIsolation: Full
   bootstrapSpec:

@@ -12,7 +12,7 @@ spec:
     windows:
       - {daysOfWeek: [mon-fri], hoursOfDay: ["19-6"]}
     timezone: Europe/Zurich
-  killIfCommands: ["comm:idea", "com.intellij.idea.Main", "/reaper SteamLaunch"]
+  killIfCommands: ["comm:idea", "comm:fsnotifier", "com.intellij.idea.Main", "/reaper SteamLaunch"]
   afterReclaim: Return
   hostIsolation: Full
   bootstrapSpec:

@@ -10,7 +10,7 @@ metadata:
 spec:
   clusterName: team-a-child
   schedule: {daysOfWeek: [mon-fri], hoursOfDay: ["19-6"], timezone: Europe/Zurich}
-  killIfCommands: ["comm:idea", "com.intellij.idea.Main", "/reaper SteamLaunch"]
+  killIfCommands: ["comm:idea", "comm:fsnotifier", "com.intellij.idea.Main", "/reaper SteamLaunch"]
   hostIsolation: Full
   hostNetworking: Dedicated
   infrastructureSpec:

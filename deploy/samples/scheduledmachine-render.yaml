@@ -14,7 +14,7 @@ spec:
     cron: "* 22-5 * * *"
     except: ["2027-12-24", "2027-12-31/2028-01-02"]
     timezone: America/New_York
-  killIfCommands: ["comm:blender"]
+  killIfCommands: ["comm:blender", "comm:.blender-wrappe"] # the second is Blender from Nix
   afterReclaim: Hold
   nodeTaints:
     - {key: example.org/workload, value: render, effect: NoSchedule}

@@ -22,8 +22,8 @@ spec:
   # The programs that reclaim the machine. List applications, not runtimes such as "java". An entry
   # with "comm:" matches the command name only; the others are also searched for in the arguments.
   # docs/reference/matching.md has entries for common programs. Entries are case-sensitive. Without
-  # any entry, no agent is installed.
-  killIfCommands: ["comm:idea", "com.intellij.idea.Main", "/reaper SteamLaunch"]
+  # any entry, no agent is installed. fsnotifier is a helper that every JetBrains IDE starts.
+  killIfCommands: ["comm:idea", "comm:fsnotifier", "com.intellij.idea.Main", "/reaper SteamLaunch"]
   # After a reclaim, the owner keeps the machine for this long. The machine then rejoins once the
   # schedule is open and no listed program is running.
   afterReclaim: Return

@@ -88,7 +88,7 @@ func (o *lendOptions) addFlags(command *cobra.Command) {
 	flags.StringVar(&o.sources.URL, "k0s-url", "", "Download the k0s binary from this URL")
 	flags.StringVar(&o.sources.Bundle, "image-bundle", "", "Path to an image archive on the host")
 	flags.StringVar(&o.sources.Mirror, "registry-mirror", "", "URL of a mirror for all registries")
-	flags.StringArrayVar(&o.programs, "programs", nil, "Programs that reclaim the machine (spec.killIfCommands), for example comm:idea,comm:code. An entry with comm: matches only the command name")
+	flags.StringArrayVar(&o.programs, "programs", nil, "Programs that reclaim the machine (spec.killIfCommands), for example comm:idea,comm:fsnotifier. An entry with comm: matches only the command name")
 	flags.BoolVar(&o.whileLocked, "lend-while-locked", false, "Lend while the screen is locked, and set returnAfter: 1h")
 	flags.StringVar(&o.networking, "host-networking", "", "IP address of the Node: Shared with the host, or Dedicated")
 	flags.StringVar(&o.duration, "for", "", "Open the schedule now for this long, for example 1h")
