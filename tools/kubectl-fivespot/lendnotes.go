@@ -88,20 +88,59 @@ func (o *lendOptions) programNotes() (notes []string) {
 		return []string{"Warning: --programs lists no program, so the machine is never reclaimed; list the owner's programs if someone works at this host."}
 	}
 	// What remains of Markdown, of escaped JSON, and of a list without spaces after its dashes.
-	pasted := regexp.MustCompile("^`[^`]*$|^[^`]*`$" + `|^\\"|^-[a-z][^.=]*$`)
+	pasted := regexp.MustCompile("^`[^`]*$|^[^`]*`$" + `|^\\"|^-comm:`)
+	// Outside such a list, a word with a dash is an argument, such as -jar.
+	hasDashedLines := slices.ContainsFunc(o.programs, regexp.MustCompile(`(?ms)^\s*-.*^\s*-\w|^\s*-\w.*^\s*-`).MatchString)
+	dashed := regexp.MustCompile(`^-[a-z][^.=]*$`)
 	for _, entry := range entries {
 		name := fmt.Sprint(entry)
 		if command, prefixed := reclaim.NameOnly(name); prefixed {
 			name = command
 		}
 		switch {
-		case pasted.MatchString(name):
+		case pasted.MatchString(name), hasDashedLines && dashed.MatchString(name):
 			notes = append(notes, fmt.Sprintf("Warning: %.40q is matched with its punctuation; remove that if it comes from a pasted list.", entry))
-		case strings.Contains(name, "/"), strings.Count(name, ".") > 1: // a path, or a Java class
-		case strings.Contains(name, " "):
+		case looksLikeSeveral(name):
 			notes = append(notes, fmt.Sprintf("Warning: %.40q is treated as one program; separate several with commas.", name))
+		case strings.Contains(name, "/"), strings.Count(name, ".") > 1: // a path, or a Java class
 		case name != strings.ToLower(name):
 			notes = append(notes, fmt.Sprintf("Warning: %.40q does not match %.40q; entries are case-sensitive, so write the name as ps -e shows it on the host.", name, strings.ToLower(name)))
+		}
+	}
+	return notes
+}
+
+// looksLikeSeveral reports whether the spaces in an entry probably separate programs. They are normal
+// within a path, and in a command line with a path or a class.
+func looksLikeSeveral(entry string) bool {
+	hasPathOrClass := strings.Contains(entry, "/") || strings.Count(entry, ".") > 1
+	switch {
+	case !strings.Contains(entry, " "):
+		return false
+	case !hasPathOrClass, strings.Contains(strings.ToLower(entry), " "+reclaim.NamePrefix):
+		return true
+	case strings.Contains(entry, " -"), strings.Contains(entry, " run "):
+		return false
+	}
+	spaceBesidePathOrClass := regexp.MustCompile(`/ | /|(^| )\pL\w*(\.\w+){2,}( |$)`)
+	return spaceBesidePathOrClass.MatchString(entry)
+}
+
+// commentNotes warns of comments in --programs that may contain entries. In a YAML list, a comma in a
+// comment is ordinary text.
+func (o *lendOptions) commentNotes() (notes []string) {
+	comments, yamlList := regexp.MustCompile(`(?:^|\s)(#.*)`), regexp.MustCompile(`\]\s+#|\n\s*- `)
+	for _, value := range o.programs {
+		if slices.ContainsFunc(splitPrograms(value), comments.MatchString) {
+			continue // the # is part of an entry
+		}
+		for _, found := range comments.FindAllStringSubmatch(withLineBreaks(value), -1) {
+			comment := strings.TrimSpace(found[1])
+			hasEntry := strings.Contains(strings.ToLower(comment), reclaim.NamePrefix)
+			hasSeparator := strings.ContainsAny(comment[1:], ",;\t\r#") && !yamlList.MatchString(value)
+			if hasEntry || hasSeparator {
+				notes = append(notes, fmt.Sprintf("Warning: %.60q in --programs is ignored as a comment; if it contains programs, give the list without comments.", comment))
+			}
 		}
 	}
 	return notes

@@ -30,13 +30,19 @@ func (o *lendOptions) entries() any {
 	return entries
 }
 
-// splitPrograms splits one value of --programs, which may have been pasted from a manifest.
-func splitPrograms(value string) []string {
+// withLineBreaks returns a pasted list without its key, and with each YAML item on its own line.
+func withLineBreaks(value string) string {
 	value = regexp.MustCompile(`^\s*"?killIfCommands"?:`).ReplaceAllString(value, "")
 	// A block list that has lost its line breaks would be one entry, or end at its first comment.
 	if trimmed := strings.TrimSpace(value); strings.HasPrefix(trimmed, "- ") && !strings.Contains(trimmed, "\n") {
 		value = strings.ReplaceAll(trimmed, " - ", "\n- ")
 	}
+	return value
+}
+
+// splitPrograms splits one value of --programs, which may have been pasted from a manifest.
+func splitPrograms(value string) []string {
+	value = withLineBreaks(value)
 	if items, ok := yamlStrings(value); ok {
 		return items
 	}

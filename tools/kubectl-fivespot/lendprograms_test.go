@@ -59,6 +59,34 @@ func TestLend_WarnsOfListsThatItCannotRead(t *testing.T) {
 	}
 }
 
+func TestLend_WarnsOfLostEntries(t *testing.T) {
+	for warning, values := range map[string][]string{
+		"is ignored as a comment": {
+			"comm:idea # the IDE, comm:blender", "idea # the IDE; steam", "idea # the IDE steam # games", "idea # the IDE, steam\r\nblender",
+			"- idea #IDE, steam", "[comm:idea] # the IDE comm:blender", "- idea # the IDE, comm:blender\n- steam",
+		},
+		"is treated as one program": {
+			"com.intellij.idea.Main comm:idea", "steam com.intellij.idea.Main", "com.intellij.idea.Main /reaper SteamLaunch",
+			"/reaper SteamLaunch comm:idea", "/opt/matlab/ steam", "steam /opt/matlab/",
+		},
+	} {
+		for _, value := range values {
+			_, notes := lentPrograms(t, "--programs", value)
+			require.Contains(t, notes, warning, value)
+		}
+	}
+}
+
+func TestLend_DoesNotWarnOfValidEntries(t *testing.T) {
+	for _, value := range []string{
+		"-jar", "-jar,-server", "java\n-jar", "- java\n- -jar", "/reaper SteamLaunch", "/opt/My App/", "java -jar /opt/a.jar",
+		"flatpak run org.blender.Blender", "comm:idea # the IDE", "- comm:idea # an IDE - comm:code # an editor", `["/opt/a #1", "comm:idea"]`,
+	} {
+		_, notes := lentPrograms(t, "--programs="+value)
+		require.Empty(t, notes, value)
+	}
+}
+
 // The sample, from which lend takes its other defaults, lists different programs.
 func TestLend_KeepsItsReleasedPrograms(t *testing.T) {
 	entries, _ := lentPrograms(t)
