@@ -11,6 +11,7 @@
 without_spelling() {
   sed -E 's/[[:space:]]+/ /g; s/$/ /
     s/ comment "[^"]*" $/ /; s/ xt match "?comment"? / /g
+    / comment "/s/^(([^"]*"[^"]*")*[^"]*) comment "[^"]*" /\1 /
     s/ counter( packets [0-9]+ bytes [0-9]+)? / /g
     s/ ip protocol / meta l4proto /g
     s/ ([io]if) ((!= )?"lo")/ \1name \2/g
@@ -130,6 +131,20 @@ list_filter() {
   fi
 }
 
+# has_misread_match FAMILY reports whether the table has a match that the iptables of kube-router
+# misreads, and that only the bytecode shows. nft omits "ip6 nexthdr" before a port, which becomes a hop
+# limit. nft 0.9.8 stores a mark with a prefix length without a mask, which becomes the mark 0. The
+# bytecode precedes the listing, and can include other tables.
+has_misread_match() {
+  bytecode=$(system nft --debug=netlink --handle list table "$1" filter) || return 0
+  ! printf '%s\n' "$bytecode" | awk -v family="$1" '
+    /^[a-z]/ { in_filter = ($1 == family && $2 == "filter"); handle = $4 }
+    in_filter && family == "ip6" && /payload load .* network header [+] 6 / { exit 1 }
+    in_filter && $2 == "cmp" && previous ~ /meta load mark / { lacks_mask[handle] }
+    /meta mark (!= )?0x[0-9a-f]+\// && ($NF in lacks_mask) { exit 1 }
+    { previous = $0 }'
+}
+
 # survives_restore FAMILY reports whether the table is known to stay as it is. If it has rules and
 # cannot be tested, obstacle is the reason.
 survives_restore() {
@@ -144,7 +159,7 @@ survives_restore() {
     return 0
   fi
   obstacle=$(obstacle_to_copy)
-  if [ -n "$obstacle" ]; then
+  if [ -n "$obstacle" ] || has_misread_match "$1"; then
     return 1
   fi
   saved=$(system "$iptables-save" -t filter) || return 1

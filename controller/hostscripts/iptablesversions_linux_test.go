@@ -26,7 +26,7 @@ func iptablesVersions(t *testing.T) map[string]string {
 	versions := map[string]string{"installed": installed, "like 1.8.7": `old() {
   output=$(` + installed + ` "$@") || return
   case $output in *"port "[1-9][0-9][0-9][0-9]:*) output='# Table filter is incompatible' ;; esac
-  printf '%s\n' "$output" | sed -E 's/ v1\.8\.[0-9]+ / v1.8.7 /; s/ -m (tcp|udp|mark)//g; s/( !)? --([sd]port|mark|tcp-flags [^ ]+) [^ ]+//g'
+  printf '%s\n' "$output" | sed -E 's/ v1\.8\.[0-9]+ / v1.8.7 /; s/ -m (tcp|udp|mark|hl)//g; s/( !)? --([sd]port|mark|hl-eq|tcp-flags [^ ]+) [^ ]+//g'
 }; old`}
 	for _, program := range filepath.SplitList(os.Getenv("OTHER_IPTABLES")) {
 		versions[filepath.Base(filepath.Dir(program))] = program
@@ -71,6 +71,61 @@ func TestJoin_RefusesMatchesThatNoIptablesVersionKeeps(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestJoin_RefusesNexthdrOnlyInTheRewrittenTable(t *testing.T) {
+	t.Parallel()
+	for version, command := range iptablesVersions(t) {
+		for family, want := range map[string]int{"ip6": StatusFirewallAtRisk, "inet": 0} {
+			t.Run(version+" "+family, func(t *testing.T) {
+				t.Parallel()
+				h := newHostWithNetfilter(t, os.Getenv("PATH"), likeUfw+chain(family, "INPUT", "0; ip6 nexthdr tcp tcp dport 5432 drop"))
+				h.useIptables(t, command)
+				status, output := h.joinAs(t, Join{})
+				require.Equal(t, want, status, output)
+			})
+		}
+	}
+}
+
+// The output is that of nft 0.9.8. Later versions always store a mask.
+func TestFirewall_FindsMisreadMatchesInTheBytecode(t *testing.T) {
+	t.Parallel()
+	const (
+		load    = "  [ meta load mark => reg 1 ]\n"
+		mask    = "  [ bitwise reg 1 = ( reg 1 & 0xffffff00 ) ^ 0x00000000 ]\n"
+		compare = "  [ cmp eq reg 1 0x00000100 ]\n\n"
+		listing = "table ip filter { # handle 1\n\t\tmeta mark 0x00000100/24 # handle 2\n"
+	)
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newHost(t, path)
+		for bytecode, misread := range map[string]bool{
+			"ip filter INPUT 2\n" + load + compare:                                     true,
+			"ip filter INPUT 2\n" + load + mask + compare:                              false,
+			"ip filter INPUT 3 2\n" + load + compare:                                   false,
+			"ip mangle INPUT 2\n" + load + compare:                                     false,
+			"ip filter INPUT 2\n  [ payload load 2b @ network header + 6 => reg 1 ]\n": false,
+		} {
+			status, output := h.sh(t, "-c", `. ./firewall.sh; text=$1; system() { echo "$text"; }; has_misread_match ip`, "sh", bytecode+listing)
+			require.Empty(t, output)
+			require.Equal(t, misread, status == 0, bytecode)
+		}
+	})
+}
+
+// nft 1.1.7 lists a comment of iptables before the counter.
+func TestFirewall_IgnoresOnlyComments(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newHost(t, path)
+		for rule, want := range map[string]string{
+			`iifname "eth0" comment "my SSH" counter accept`: `iifname "eth0" accept`,
+			`log prefix "a comment " iifname " b" accept`:    `log prefix "a comment " iifname " b" accept`,
+		} {
+			_, output := h.sh(t, "-c", `. ./firewall.sh; printf '\t%s\n' "$1" | without_spelling`, "sh", rule)
+			require.Equal(t, want, strings.TrimSpace(output))
+		}
+	})
 }
 
 func TestJoin_NamesAnIptablesThatIsTooOldToReadTheTable(t *testing.T) {
