@@ -14,7 +14,8 @@ JOIN_INTERVAL=2 INTERVAL=10
 # Seconds for which the clean-up is left to k0smotron, and in which the agent can store its request.
 GONE_DELAY=20
 # Seconds until a kubelet with a credential must have registered, and until k0s must be installed.
-REGISTER_LIMIT=600 INSTALL_LIMIT=1800
+# The latter is the hour that the controller gives a join. No pod runs during it.
+REGISTER_LIMIT=600 INSTALL_LIMIT=3600
 # Seconds for which the API server may reject the kubelet's credential, and have a certificate that
 # the kubelet does not trust. The latter is also what a captive portal looks like.
 REJECTED_LIMIT=300 UNTRUSTED_LIMIT=3600

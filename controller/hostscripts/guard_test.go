@@ -34,6 +34,13 @@ func (h *host) guard(t *testing.T, mode string, answers ...string) (status int) 
 	return status
 }
 
+// callGuard runs commands that use the functions of the guard.
+func (h *host) callGuard(t *testing.T, commands string) {
+	t.Helper()
+	functions, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
+	h.sh(t, "-c", functions+commands, h.root+"/var/lib/5spot-host/guard.sh", "watch", h.root)
+}
+
 func (h host) requireLent(t *testing.T, want bool, why string) {
 	t.Helper()
 	for _, path := range []string{unitPath, "etc/systemd/system/5spot-guard.service", "var/lib/5spot-host"} {
@@ -86,6 +93,37 @@ func TestGuard_CleansIfAgentCannotReportProgram(t *testing.T) {
 		h.guard(t, "watch", present, test.answer, test.answer, test.answer)
 		h.requireLent(t, test.lent, name)
 	}
+}
+
+func TestGuard_DoesNotAddUpShortFailuresOfTheAgent(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	h.program(t, "5spot-reclaim-agent", "exit 3")
+	h.guard(t, "watch", present, forbidden, forbidden, present, forbidden, forbidden)
+	h.requireLent(t, true, "the agent could report in between")
+}
+
+func TestGuard_WaitsAnHourForK0sToBeInstalled(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	status, output := h.joinAs(t, Join{})
+	require.Zero(t, status, output)
+	h.callGuard(t, "node=uninstalled waited=3590; decide")
+	require.True(t, h.has("var/lib/5spot-host"))
+	h.callGuard(t, "node=uninstalled waited=3600; decide")
+	h.requireLent(t, false, "after an hour")
+}
+
+func TestGuard_EndsIdlePriorityBeforeItStopsK0s(t *testing.T) {
+	t.Parallel()
+	const idle = "sys/fs/cgroup/kubepods.slice/cpu.idle"
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{Idle: true})
+	h.write(t, idle, "1\n")
+	h.program(t, "systemctl", `[ "$*" != "stop k0sworker" ] || cp `+idle+` at-stop`)
+	h.callGuard(t, "on_reclaim java")
+	require.Equal(t, "0\n", h.read(t, "at-stop"))
 }
 
 func TestGuard_EndsPodsOnSignalThenCleans(t *testing.T) {
@@ -141,9 +179,8 @@ func TestGuard_IgnoresNodeOfEarlierJoinAndStalePID(t *testing.T) {
 	h.write(t, "run/k0s/kubelet.pid", fmt.Sprintln(owners.Process.Pid))
 	h.write(t, fmt.Sprintf("proc/%d/cmdline", owners.Process.Pid), "kubelet\x00--config=/var/lib/kubelet/config.yaml\x00")
 	h.write(t, "var/lib/5spot-host/node", "a\n")
-	functions, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
 	deleted := func(uid string) bool {
-		h.sh(t, "-c", functions+`on_deleted "$1"`, h.root+"/var/lib/5spot-host/guard.sh", uid, h.root)
+		h.callGuard(t, "on_deleted "+uid)
 		return h.has("var/lib/5spot-host/leaving")
 	}
 	require.False(t, deleted("b"))
@@ -178,8 +215,7 @@ func TestGuard_KillsOnlyTheRuntimeOfK0s(t *testing.T) {
 			h.write(t, fmt.Sprintf("proc/%d/comm", cmd.Process.Pid), process.comm+"\n")
 			ends[cmd], previous = process.end, cmd.Process.Pid
 		}
-		functions, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
-		h.sh(t, "-c", functions+`on_reclaim "$1"`, h.root+"/var/lib/5spot-host/guard.sh", "java", h.root)
+		h.callGuard(t, "on_reclaim java")
 		for cmd, end := range ends {
 			require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
 			require.EqualError(t, cmd.Wait(), "signal: "+end)
