@@ -167,6 +167,24 @@ func TestStatus_WithoutANode(t *testing.T) {
 	require.Equal(t, node.NoCredential, s.Node.Standing)
 }
 
+func TestStatus_SuggestsSudoIfItMayNotReadTheCredential(t *testing.T) {
+	if os.Geteuid() == 0 {
+		proctest.NeedRoot(t)
+		proctest.RunAsNobody(t, t.Name())
+		return
+	}
+	h := newHost(t)
+	private := filepath.Join(t.TempDir(), "private")
+	require.NoError(t, os.WriteFile(private, nil, 0))
+	withPrivateKey := h.config(`{current-context: x, contexts: [{name: x, context: {cluster: c, user: u}}],
+ clusters: [{name: c, cluster: {server: "https://127.0.0.1:1"}}],
+ users: [{name: u, user: {client-certificate: "` + private + `", client-key: "` + private + `"}}]}`)
+	for _, kubeconfig := range []string{private, withPrivateKey} {
+		require.Equal(t, ExitFailed, h.run("status", "--config", h.config(java), "--kubeconfig", kubeconfig), h.out.String())
+		require.Regexp(t, `Node: .*permission denied.*with sudo`, h.out.String())
+	}
+}
+
 func TestStatus_Code(t *testing.T) {
 	armed, standby := &reclaim.AgentState{State: reclaim.StateArmed}, &reclaim.AgentState{State: reclaim.StateStandby}
 	for name, tt := range map[string]struct {

@@ -54,6 +54,7 @@ type nodeStatus struct {
 	UID      string        `json:"uid,omitempty"`
 	Label    string        `json:"label,omitempty"`
 	Detail   string        `json:"detail,omitempty"`
+	denied   bool
 }
 
 type requestStatus struct {
@@ -71,7 +72,7 @@ because it uses the kubelet's credential.
 
 Exit codes:
   0  the agent is watching, or has no entry to match
-  1  the agent is not watching, or the API server does not answer
+  1  the agent is not watching, the API server does not answer, or the command needs sudo
   2  the configuration is invalid
   3  the Node has a reclaim request
   4  the machine is not lent: it has no Node, or no credential for one`,
@@ -104,6 +105,10 @@ func newStatus(ctx context.Context, env Env, o *options) status {
 		Desk:          readDesk(ctx, env),
 		Keep:          exists(filepath.Join(env.Root, reclaim.KeepPath)),
 		Node:          nodeStatus{Standing: v.Standing, Name: v.Node.Name, UID: v.Node.UID, Label: v.Node.Labels[reclaim.LabelAgent], Detail: v.Detail},
+	}
+	if v.Denied {
+		s.Node.denied = true
+		s.Node.Detail += "; run this command with sudo"
 	}
 	if agent, err := reclaim.ParseAgentState(v.Node.Annotations[reclaim.AnnotationAgentState]); err == nil {
 		s.Agent, s.Silent = &agent, expired(agent, env.Clock.Now())
@@ -147,6 +152,8 @@ func (s status) code() int {
 	switch {
 	case s.Configuration.refused:
 		return ExitUsage
+	case s.Node.denied:
+		return ExitFailed
 	case s.Node.Standing == node.Gone || s.Node.Standing == node.NoCredential || s.Node.Standing == node.Foreign:
 		return ExitNotLent
 	case s.Request != nil:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"sync"
 	"time"
 
@@ -190,7 +191,7 @@ func (l *Link) foreign(ctx context.Context, client *Client, uid string) (string,
 func (l *Link) after(err error) View {
 	switch {
 	case unusable(err):
-		return View{Standing: NoCredential, Node: l.last.Node, Detail: err.Error()}
+		return View{Standing: NoCredential, Node: l.last.Node, Detail: err.Error(), Denied: errors.Is(err, fs.ErrPermission)}
 	case l.last.Standing == "" || l.last.Standing == Present || l.last.Standing == Away:
 		return View{Standing: Away, Node: l.last.Node, Detail: err.Error()}
 	}

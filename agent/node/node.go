@@ -63,6 +63,8 @@ type View struct {
 	Deleted Node
 	// Detail is why the Standing is not Present.
 	Detail string
+	// Denied reports whether the Standing is NoCredential because this user may not read the credential.
+	Denied bool
 }
 
 // Errors of a write. Any other error means that the API server does not answer.

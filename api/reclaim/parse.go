@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
@@ -103,8 +104,13 @@ func syntax(file string, data []byte) error {
 	var at *toml.DecodeError
 	if errors.As(err, &at) {
 		line, column := at.Position()
-		if noBreakSpaceAt(data, line, column) {
+		offset := offsetOf(data, line, column)
+		// Text from web pages has no-break spaces, and editors do not show them.
+		if bytes.HasPrefix(data[offset:], []byte("\u00a0")) {
 			return fmt.Errorf("%s:%d: not valid TOML: a no-break space; replace it by a plain one", file, line)
+		}
+		if isUnquotedEntry(string(data), offset) {
+			return fmt.Errorf("%s:%d: not valid TOML: entries need straight quotes, for example [\"java\"]", file, line)
 		}
 		return fmt.Errorf("%s:%d: not valid TOML: %s", file, line, strings.TrimPrefix(at.Error(), "toml: "))
 	}
@@ -114,13 +120,25 @@ func syntax(file string, data []byte) error {
 	return nil
 }
 
-// noBreakSpaceAt reports whether there is a no-break space at a position, which counts bytes from 1.
-// Text from web pages has them, and editors do not show them.
-func noBreakSpaceAt(data []byte, line, column int) bool {
+// offsetOf returns the offset of a position, which counts lines and bytes from 1.
+func offsetOf(data []byte, line, column int) int {
+	rest := data
 	for range line - 1 {
-		_, data, _ = bytes.Cut(data, []byte("\n"))
+		_, rest, _ = bytes.Cut(rest, []byte("\n"))
 	}
-	return bytes.HasPrefix(data[min(max(column-1, 0), len(data)):], []byte("\u00a0"))
+	return min(len(data)-len(rest)+max(column-1, 0), len(data))
+}
+
+// isUnquotedEntry reports whether the offset is in a word that stands where a list or an entry belongs.
+// The library reads such a word as a misspelled keyword or number. A key there means a missing bracket.
+func isUnquotedEntry(text string, offset int) bool {
+	start := strings.LastIndexAny(text[:offset], "=[, \t\n") + 1
+	before, word := text[:start], text[start:]
+	if regexp.MustCompile(`^($|[\x00- "',\[\]#]|\w+\s*=)`).MatchString(word) {
+		return false
+	}
+	isInList := toml.Unmarshal([]byte(before+`"",]`), new(map[string]any)) == nil
+	return isInList || regexp.MustCompile(`match_\w+\s*=\s*$`).MatchString(before)
 }
 
 // set applies one expression of the file.

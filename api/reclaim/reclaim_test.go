@@ -165,3 +165,16 @@ func FuzzParse(f *testing.F) {
 		require.GreaterOrEqual(t, c.PollIntervalMS, int64(MinPollIntervalMS))
 	})
 }
+
+func TestParse_AsksForQuotesOnlyIfAnEntryLacksThem(t *testing.T) {
+	for want, values := range map[bool][]string{
+		true:  {"[idea]", "[java]", "[0ad]", "[info]", "[/opt/idea/]", "[“idea”]", "idea", "[\r\n 'a', # one\r\n firefox,\r\n]"},
+		false: {"", "[", "['a'", "['a',,]", "['a' 'b']", `["a, b\q"]`, "['a',\npoll_interval_ms = 10", "[]\npoll_interval_ms = fast"},
+	} {
+		for _, value := range values {
+			_, err := Parse("f.toml", []byte("match_commands = "+value))
+			require.Error(t, err, value)
+			require.Equal(t, want, strings.Contains(err.Error(), "need straight quotes"), "%s: %v", value, err)
+		}
+	}
+}
