@@ -12,5 +12,5 @@ const ReasonHostUnfit = "HostUnfit"
 
 // ConditionHostUnfit, present while true: the host has refused to join for such a cause, and no later
 // attempt has passed that check. The condition stays while the host is off or the schedule is closed,
-// and ends when the machine is disabled. Its reason is ReasonHostRefuses.
+// and ends when the machine is disabled or gets another address. Its reason is ReasonHostRefuses.
 const ConditionHostUnfit = "HostUnfit"

@@ -77,6 +77,8 @@ type Reconciler struct {
 	// creating has the addresses of the hosts for which a reconcile is about to create a Machine.
 	creating sync.Map
 	failures failures
+	// unfitAddresses has the address of each ScheduledMachine with the condition HostUnfit, by its key.
+	unfitAddresses sync.Map
 }
 
 // Controller describes the controller.
@@ -135,6 +137,7 @@ func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) 
 	switch err := r.Latest.Get(ctx, request.NamespacedName, sm); {
 	case apierrors.IsNotFound(err):
 		r.forgetFailure(request.NamespacedName)
+		r.unfitAddresses.Delete(request.NamespacedName)
 		return ctrl.Result{}, nil
 	case err != nil:
 		failed := r.failures.Of(request.NamespacedName).With(err, r.Now())

@@ -1,6 +1,8 @@
 package scheduledmachine
 
 import (
+	"context"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -8,6 +10,21 @@ import (
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
+
+// readAddressChange sets addressChanged. The status does not say which host has refused, and there is
+// no Machine while the schedule is closed, so the reconciler also keeps the address in memory.
+func (r *Reconciler) readAddressChange(_ context.Context, s *scope) (wait, error) {
+	if s.machine != nil && !isSetUp(s.machine) {
+		tried := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
+		s.addressChanged = tried != "" && tried != addressOf(s.sm)
+	}
+	if !meta.IsStatusConditionTrue(s.sm.Status.Conditions, v1alpha1.ConditionHostUnfit) {
+		r.unfitAddresses.Delete(key(s.sm))
+	} else if unfit, _ := r.unfitAddresses.LoadOrStore(key(s.sm), addressOf(s.sm)); unfit != addressOf(s.sm) {
+		s.addressChanged = true
+	}
+	return wait{}, nil
+}
 
 // setHostUnfit records a refusal that needs a person. The condition outlasts the Machine and the
 // schedule, because a host may suspend each night before an alert has fired.
@@ -17,7 +34,7 @@ func (s *scope) setHostUnfit() {
 	takenOut := s.deleted() || s.sm.Spec.KillSwitch || !s.sm.Spec.IsEnabled()
 	accepted := s.machine != nil && isSetUp(s.machine)
 	switch {
-	case takenOut, accepted:
+	case takenOut, accepted, s.addressChanged:
 		if meta.RemoveStatusCondition(conditions, kind) {
 			meta.RemoveStatusCondition(conditions, v1alpha1.ConditionAwaitingProgress) // the next wait gets its own deadline
 		}

@@ -27,6 +27,14 @@ func (d hostFixture) sleepUnfit() {
 	require.True(d.t, d.isUnfit())
 }
 
+// closeSchedule closes the schedule, and waits until the Machine is gone.
+func (d hostFixture) closeSchedule() {
+	d.t.Helper()
+	d.PowerOn()
+	d.spec(specClosed)
+	d.w.Await("it is inactive", 30*time.Minute, func() bool { return d.Phase() == v1alpha1.PhaseInactive })
+}
+
 func TestUnfitHost_StaysReportedByDayAndNight(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Refusal, d.SuspendAfter = hostscripts.StatusDiskFull, 20*time.Minute
@@ -55,6 +63,8 @@ func TestUnfitHost_StaysReportedWithoutProofOfARepair(t *testing.T) {
 		"the owner works":     func(d hostFixture) { d.PowerOn(); d.Start(sim.Program) },
 		"the spec changes":    func(d hostFixture) { d.spec(specPreinstalled); d.PowerOn() },
 		"the schedule closes": func(d hostFixture) { d.spec(specClosed) },
+		"an edit by day":      func(d hostFixture) { d.closeSchedule(); d.spec(specPreinstalled) },
+		"another spelling":    func(d hostFixture) { d.spec(`"infrastructureSpec":{"spec":{"address":"WS-1.","port":22}}`) },
 		"a pause":             func(d hostFixture) { d.pauseCluster(true) },
 	}, func(t *testing.T, d hostFixture, _ string, change func(hostFixture)) {
 		d.sleepUnfit()
@@ -90,9 +100,10 @@ func TestUnfitHost_CausesNoWritesWhileTheScheduleIsClosed(t *testing.T) {
 
 func TestUnfitHost_IsForgotten(t *testing.T) {
 	each(t, map[string]func(hostFixture){
-		"it joins":    func(d hostFixture) { d.Refusal = 0; d.PowerOn() },
-		"disabled":    func(d hostFixture) { d.spec(specDisabled) },
-		"kill switch": func(d hostFixture) { d.spec(specKill) },
+		"it joins":                      func(d hostFixture) { d.Refusal = 0; d.PowerOn() },
+		"disabled":                      func(d hostFixture) { d.spec(specDisabled) },
+		"kill switch":                   func(d hostFixture) { d.spec(specKill) },
+		"kill switch without a Machine": func(d hostFixture) { d.closeSchedule(); d.spec(specKill) },
 	}, func(_ *testing.T, d hostFixture, _ string, end func(hostFixture)) {
 		d.sleepUnfit()
 		end(d)
@@ -101,6 +112,46 @@ func TestUnfitHost_IsForgotten(t *testing.T) {
 		m.staysQuiet(5 * time.Minute)
 		d.PowerOff()
 		m.staysQuiet(30 * time.Minute)
+	})
+}
+
+const specOtherHost = `"infrastructureSpec":{"spec":{"address":"ws-9"}}`
+
+func TestUnfitHost_IsForgottenWhenTheAddressChanges(t *testing.T) {
+	each(t, map[string]func(hostFixture){
+		"the wrong host is on":   func(d hostFixture) { d.PowerOn(); d.spec(specOtherHost) },
+		"the wrong host sleeps":  func(d hostFixture) { d.spec(specOtherHost) },
+		"the schedule is closed": func(d hostFixture) { d.closeSchedule(); d.spec(specOtherHost) },
+		"after a restart": func(d hostFixture) {
+			d.closeSchedule()
+			d.w.KillLeader()
+			d.w.Pass(time.Minute)
+			d.spec(specOtherHost)
+		},
+		"the controller is down": func(d hostFixture) {
+			d.w.StopController()
+			d.spec(specOtherHost)
+			d.w.StartController(sim.Flags{})
+		},
+	}, func(_ *testing.T, d hostFixture, _ string, correct func(hostFixture)) {
+		d.sleepUnfit()
+		d.other("ws-9").Start(sim.Program)
+		correct(d)
+		d.awaitCondition("HostUnfit=/", "")
+		d.monitor().staysQuiet(time.Hour)
+	})
+}
+
+func TestUnfitHost_IsReportedAtItsNewAddress(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.sleepUnfit()
+		d.PowerOn()
+		d.other("ws-9").Refusal = hostscripts.StatusPortInUse
+		d.spec(specOtherHost)
+		d.w.Pass(15 * time.Minute)
+		d.other("ws-9").Sleep()
+		d.w.Always("it is reported", time.Hour, d.isUnfit)
+		d.awaitCondition("HostUnfit=True/HostRefuses", "kubelet's port")
 	})
 }
 
