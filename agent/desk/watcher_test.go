@@ -25,6 +25,11 @@ func privateBus(t *testing.T) (address string, stop func()) {
 		require.Empty(t, os.Getenv("CI"), "dbus-daemon is missing")
 		t.Skip("needs dbus-daemon")
 	}
+	// Without cgo, os/user would take the current user from $USER.
+	if exec.Command("id", "-un").Run() != nil {
+		require.Empty(t, os.Getenv("CI"), "the user has no passwd entry")
+		t.Skip("needs a user with a passwd entry, because dbus-daemon rejects others")
+	}
 	dir := t.TempDir()
 	systemdnode.WriteFiles(t, dir, map[string]string{"bus.conf": `<busconfig><listen>unix:tmpdir=` + os.TempDir() + `</listen>
 <policy context="default"><allow send_destination="*"/><allow receive_sender="*"/><allow own="*"/></policy></busconfig>`})

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/sim"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
@@ -54,6 +55,24 @@ func TestSlowJoin_ThatHangsIsReportedAfterTheQueueHasEnded(t *testing.T) {
 		m := d.monitor()
 		m.staysQuiet(90 * time.Minute)
 		m.awaitAlert(30 * time.Minute)
+	})
+}
+
+func TestSlowJoin_WaitsForTheQueueOfOtherNamespaces(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		ahead := capi.EmptyMachine(capi.V1Beta2)
+		ahead.SetNamespace("team-b")
+		ahead.SetName("ws-2")
+		ahead.SetLabels(d.other("ws-2").lend("").Machine().GetLabels())
+		require.NoError(t, d.w.Management.Create(t.Context(), ahead))
+		d.add("").SetUpTime = 24 * time.Hour
+		m := d.monitor()
+		m.staysQuiet(50 * time.Minute)
+		setUp := map[string]any{"type": "InfrastructureReady", "status": "True", "lastTransitionTime": time.Now().Format(time.RFC3339)}
+		ahead.Object["status"] = map[string]any{"conditions": []any{setUp}}
+		require.NoError(t, d.w.Management.Status().Update(t.Context(), ahead))
+		m.staysQuiet(55 * time.Minute)
+		m.awaitAlert(40 * time.Minute)
 	})
 }
 
