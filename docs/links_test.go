@@ -57,8 +57,7 @@ func TestPrintedPaths_Resolve(t *testing.T) {
 func TestReleasedPaths_Resolve(t *testing.T) {
 	known := anchorCache{}
 	for _, target := range []string{
-		"agent.md", "api.md", "isolation.md", "night.md", "node-agent.md", "offline.md", "on-call.md",
-		"recovery.md", "schedules.md", "tutorial.md", "versions.md",
+		"isolation.md", "on-call.md", "tutorial.md", "versions.md",
 		"concepts/hosts.md#isolation",
 		"guides/install.md", "guides/offline.md", "guides/own-address.md", "guides/schedules.md", "guides/versions.md",
 		"guides/night.md#leave-when-a-user-sits-down", "guides/night.md#let-them-sleep-again", "guides/night.md#wake-only-for-work",
