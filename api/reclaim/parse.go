@@ -134,7 +134,7 @@ func offsetOf(data []byte, line, column int) int {
 func isUnquotedEntry(text string, offset int) bool {
 	start := strings.LastIndexAny(text[:offset], "=[, \t\n") + 1
 	before, word := text[:start], text[start:]
-	if regexp.MustCompile(`^($|[\x00- "',\[\]#]|\w+\s*=)`).MatchString(word) {
+	if regexp.MustCompile(`^($|[\x00- "',\[\]#({]|//|\w+\s*=)`).MatchString(word) {
 		return false
 	}
 	isInList := toml.Unmarshal([]byte(before+`"",]`), new(map[string]any)) == nil

@@ -169,7 +169,7 @@ func FuzzParse(f *testing.F) {
 func TestParse_AsksForQuotesOnlyIfAnEntryLacksThem(t *testing.T) {
 	for want, values := range map[bool][]string{
 		true:  {"[idea]", "[java]", "[0ad]", "[info]", "[/opt/idea/]", "[“idea”]", "idea", "[\r\n 'a', # one\r\n firefox,\r\n]"},
-		false: {"", "[", "['a'", "['a',,]", "['a' 'b']", `["a, b\q"]`, "['a',\npoll_interval_ms = 10", "[]\npoll_interval_ms = fast"},
+		false: {"", "[", "('a')", "[ // a", "['a'", "['a',,]", "['a' 'b']", `["a, b\q"]`, "['a',\npoll_interval_ms = 10", "[]\npoll_interval_ms = fast"},
 	} {
 		for _, value := range values {
 			_, err := Parse("f.toml", []byte("match_commands = "+value))

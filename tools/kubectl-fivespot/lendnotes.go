@@ -111,18 +111,19 @@ func (o *lendOptions) programNotes() (notes []string) {
 }
 
 // looksLikeSeveral reports whether the spaces in an entry probably separate programs. They are normal
-// within a path, and in a command line with a path or a class.
+// within a path, and in a command line with an option or an interpreter.
 func looksLikeSeveral(entry string) bool {
 	hasPathOrClass := strings.Contains(entry, "/") || strings.Count(entry, ".") > 1
+	commandLine := regexp.MustCompile(` -| run |^(\S*/)?(python|node|perl|ruby|sh|bash|wine)[\d.]* `)
 	switch {
 	case !strings.Contains(entry, " "):
 		return false
 	case !hasPathOrClass, strings.Contains(strings.ToLower(entry), " "+reclaim.NamePrefix):
 		return true
-	case strings.Contains(entry, " -"), strings.Contains(entry, " run "):
+	case commandLine.MatchString(entry):
 		return false
 	}
-	spaceBesidePathOrClass := regexp.MustCompile(`/ | /|(^| )\pL\w*(\.\w+){2,}( |$)`)
+	spaceBesidePathOrClass := regexp.MustCompile(`/ | /| [a-z]+$|(^| )\pL\w*(\.\w+){2,}( |$)`)
 	return spaceBesidePathOrClass.MatchString(entry)
 }
 
@@ -130,15 +131,15 @@ func looksLikeSeveral(entry string) bool {
 // comment is ordinary text.
 func (o *lendOptions) commentNotes() (notes []string) {
 	comments, yamlList := regexp.MustCompile(`(?:^|\s)(#.*)`), regexp.MustCompile(`\]\s+#|\n\s*- `)
+	namePathOrClass := regexp.MustCompile(`(?i)comm:| /\S|\pL\w*(\.\pL\w*){2}`)
 	for _, value := range o.programs {
 		if slices.ContainsFunc(splitPrograms(value), comments.MatchString) {
 			continue // the # is part of an entry
 		}
 		for _, found := range comments.FindAllStringSubmatch(withLineBreaks(value), -1) {
 			comment := strings.TrimSpace(found[1])
-			hasEntry := strings.Contains(strings.ToLower(comment), reclaim.NamePrefix)
 			hasSeparator := strings.ContainsAny(comment[1:], ",;\t\r#") && !yamlList.MatchString(value)
-			if hasEntry || hasSeparator {
+			if hasSeparator || namePathOrClass.MatchString(comment) {
 				notes = append(notes, fmt.Sprintf("Warning: %.60q in --programs is ignored as a comment; if it contains programs, give the list without comments.", comment))
 			}
 		}

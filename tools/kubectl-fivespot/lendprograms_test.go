@@ -63,11 +63,12 @@ func TestLend_WarnsOfLostEntries(t *testing.T) {
 	for warning, values := range map[string][]string{
 		"is ignored as a comment": {
 			"comm:idea # the IDE, comm:blender", "idea # the IDE; steam", "idea # the IDE steam # games", "idea # the IDE, steam\r\nblender",
+			"comm:idea # IDE com.intellij.idea.Main", "comm:idea # IDE /reaper SteamLaunch",
 			"- idea #IDE, steam", "[comm:idea] # the IDE comm:blender", "- idea # the IDE, comm:blender\n- steam",
 		},
 		"is treated as one program": {
 			"com.intellij.idea.Main comm:idea", "steam com.intellij.idea.Main", "com.intellij.idea.Main /reaper SteamLaunch",
-			"/reaper SteamLaunch comm:idea", "/opt/matlab/ steam", "steam /opt/matlab/",
+			"/reaper SteamLaunch comm:idea", "/opt/matlab/ steam", "steam /opt/matlab/", "/opt/idea blender",
 		},
 	} {
 		for _, value := range values {
@@ -80,6 +81,7 @@ func TestLend_WarnsOfLostEntries(t *testing.T) {
 func TestLend_DoesNotWarnOfValidEntries(t *testing.T) {
 	for _, value := range []string{
 		"-jar", "-jar,-server", "java\n-jar", "- java\n- -jar", "/reaper SteamLaunch", "/opt/My App/", "java -jar /opt/a.jar",
+		"python3 /opt/render.py", "/usr/bin/python3 /usr/bin/lutris",
 		"flatpak run org.blender.Blender", "comm:idea # the IDE", "- comm:idea # an IDE - comm:code # an editor", `["/opt/a #1", "comm:idea"]`,
 	} {
 		_, notes := lentPrograms(t, "--programs="+value)
