@@ -120,3 +120,6 @@ namespace() {
   ((EUID == 0)) || user=(--map-root-user)
   unshare "${user[@]}" --mount --pid --fork --mount-proc -- "$@" 3>&-
 }
+
+# limited_namespace is namespace with a time limit. Some versions of GNU timeout fail as PID 1.
+limited_namespace() { namespace bash -c 'timeout 120 "$@"; exit "$?"' - "$@"; }

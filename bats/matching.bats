@@ -152,7 +152,7 @@ scanned_twice() { (($(calls pgrep | wc -l) > 3)); }
   config "match_commands = ['$OWN']
 match_argv_substrings = ['/nothing/']"
   ln "$IDLER" "$BATS_TEST_TMPDIR/$OWN"
-  run namespace timeout 120 bash -c '
+  run limited_namespace bash -c '
     mkfifo "$1/blocking"
     "$2" &
     mount --bind "$1/blocking" "/proc/$!/cmdline"
@@ -166,7 +166,7 @@ match_argv_substrings = ['/nothing/']"
 @test "Case 19: --once does not report that nothing matched if a process cannot be read" {
   namespace true || cannot "needs root or unprivileged user namespaces"
   substrings /nothing/
-  run namespace timeout 120 bash -c '
+  run limited_namespace bash -c '
     mkfifo "$1/blocking"
     "$2" &
     mount --bind "$1/blocking" "/proc/$!/cmdline"
