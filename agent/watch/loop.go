@@ -142,17 +142,7 @@ func (l *loop) report() {
 	}
 	l.published = mode
 	l.options.Log.Info("watching processes", "mode", mode.Name, "why", mode.Why)
-	for {
-		select {
-		case l.modes <- mode:
-			return
-		default:
-		}
-		select {
-		case <-l.modes: // the previous mode was not read
-		default:
-		}
-	}
+	l.modes.Put(mode)
 }
 
 // mode returns the detection mode. Its name is empty until the mode is known.

@@ -95,7 +95,7 @@ type Observer struct {
 	options  Options
 	counters counters
 	matches  chan Match
-	modes    chan Mode
+	modes    latest.Value[Mode]
 	records  latest.Value[Record]
 
 	mu    sync.Mutex
@@ -116,7 +116,7 @@ type aim struct {
 // New returns an Observer. Call Run to start it.
 func New(o Options) *Observer {
 	return &Observer{
-		options: o, matches: make(chan Match, 1), modes: make(chan Mode, 1), records: latest.New[Record](), aimed: make(chan struct{}, 1),
+		options: o, matches: make(chan Match, 1), modes: latest.New[Mode](), records: latest.New[Record](), aimed: make(chan struct{}, 1),
 	}
 }
 
@@ -155,7 +155,7 @@ func (o *Observer) Records() <-chan Record { return o.records.C() }
 
 // Modes delivers the detection mode when it becomes known and after every change. Only the newest
 // one is kept.
-func (o *Observer) Modes() <-chan Mode { return o.modes }
+func (o *Observer) Modes() <-chan Mode { return o.modes.C() }
 
 func (o *Observer) aimAt(a *aim) {
 	o.mu.Lock()

@@ -152,7 +152,7 @@ func TestCase29_FailedFeedIsReopened(t *testing.T) {
 	receive(t, first.closed)
 	require.Equal(t, SourceSweep, receive(t, w.Matches()).Source)
 	require.EqualValues(t, 1, w.Counters().Died)
-	require.Empty(t, w.modes, "the mode has not changed")
+	require.Empty(t, w.Modes(), "the mode has not changed")
 }
 
 func TestObserver_RetriesAFeedThatCannotBeReopened(t *testing.T) {

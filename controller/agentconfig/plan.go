@@ -3,6 +3,7 @@ package agentconfig
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -228,10 +229,9 @@ func (o *observed) ownedNodes() []string {
 			names[name] = true
 		}
 	}
-	prefix := reclaim.ConfigMapName("")
 	for name, configMap := range o.configs {
-		if o.ours(configMap) && len(name) > len(prefix) && name[:len(prefix)] == prefix {
-			names[name[len(prefix):]] = true
+		if node, found := strings.CutPrefix(name, reclaim.ConfigMapName("")); found && node != "" && o.ours(configMap) {
+			names[node] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(names))
