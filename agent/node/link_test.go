@@ -3,6 +3,8 @@ package node
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"os"
 	"strings"
 	"testing"
@@ -245,3 +247,13 @@ func survivesAnOutage(t *testing.T, c *cluster) {
 }
 
 func ptr[T any](v T) *T { return &v }
+
+// Denied makes the command status suggest sudo, which does not help if the API server refuses.
+func TestLink_IsDeniedOnlyByFilePermissions(t *testing.T) {
+	unreadable := errors.Join(ErrNoCredential, fs.ErrPermission)
+	for err, denied := range map[error]bool{unreadable: true, ErrNoCredential: false, ErrRefused: false, ErrForbidden: false} {
+		view := (&Link{}).after(err)
+		require.Equal(t, NoCredential, view.Standing, err)
+		require.Equal(t, denied, view.Denied, err)
+	}
+}

@@ -106,9 +106,12 @@ func TestFirewall_FindsMisreadMatchesInTheBytecode(t *testing.T) {
 			"ip mangle INPUT 2\n" + load + compare:                                     false,
 			"ip filter INPUT 2\n  [ payload load 2b @ network header + 6 => reg 1 ]\n": false,
 		} {
-			status, output := h.sh(t, "-c", `. ./firewall.sh; text=$1; system() { echo "$text"; }; has_misread_match ip`, "sh", bytecode+listing)
-			require.Empty(t, output)
-			require.Equal(t, misread, status == 0, bytecode)
+			negated := strings.NewReplacer("cmp eq", "cmp neq", "mark 0x", "mark != 0x").Replace(bytecode + listing)
+			for _, text := range []string{bytecode + listing, negated} {
+				status, output := h.sh(t, "-c", `. ./firewall.sh; text=$1; system() { echo "$text"; }; has_misread_match ip`, "sh", text)
+				require.Empty(t, output)
+				require.Equal(t, misread, status == 0, text)
+			}
 		}
 	})
 }
