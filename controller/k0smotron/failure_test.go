@@ -11,6 +11,7 @@ func TestExplainFailure(t *testing.T) {
 	for message, want := range map[string]string{
 		exited + "80":  "k0s cannot be downloaded",
 		exited + "22":  "Correct downloadURL",
+		exited + "23":  "cannot be downloaded: a command ended with curl's status 23",
 		exited + "127": "k0s is probably missing",
 		exited + "81":  "k0s exits at its start. On the host",
 		exited + "82":  "cgroup v1",
