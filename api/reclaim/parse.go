@@ -134,11 +134,14 @@ func offsetOf(data []byte, line, column int) int {
 func isUnquotedEntry(text string, offset int) bool {
 	start := strings.LastIndexAny(text[:offset], "=[, \t\n") + 1
 	before, word := text[:start], text[start:]
-	if regexp.MustCompile(`^($|[\x00- "',\[\]#({]|//|\w+\s*=)`).MatchString(word) {
+	const latin1NoBreakSpace = "\xa0"
+	if regexp.MustCompile(`^($|[\x00- "',\[\]#({]|//|\w+\s*=)`).MatchString(word) || strings.HasPrefix(word, latin1NoBreakSpace) {
 		return false
 	}
-	isInList := toml.Unmarshal([]byte(before+`"",]`), new(map[string]any)) == nil
-	return isInList || regexp.MustCompile(`match_\w+\s*=\s*$`).MatchString(before)
+	isValidWith := func(end string) bool { return toml.Unmarshal([]byte(before+end), new(map[string]any)) == nil }
+	isInList := isValidWith(`"",]`)
+	isValue := regexp.MustCompile(`match_\w+\s*=\s*$`).MatchString(before) && isValidWith("[]")
+	return (isInList || isValue) && !isValidWith("") // in a comment, any end is valid
 }
 
 // set applies one expression of the file.

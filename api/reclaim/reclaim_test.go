@@ -178,3 +178,19 @@ func TestParse_AsksForQuotesOnlyIfAnEntryLacksThem(t *testing.T) {
 		}
 	}
 }
+
+func TestParse_NamesTheEncodingInsteadOfQuotes(t *testing.T) {
+	for text, want := range map[string]string{
+		"# J\xfcrgens PC\nmatch_commands = ['idea']":             "f.toml:1: not valid TOML: invalid UTF-8",
+		"match_commands = ['idea'] # Kim\x92s IDE":               "invalid UTF-8",
+		"match_commands = [\n 'idea', # f\xfcr Kim\n]":           "f.toml:2: not valid TOML: invalid UTF-8",
+		"# match_commands = J\xfcrgen":                           "invalid UTF-8",
+		"match_commands = [ # not match_commands = J\xfcrgen\n]": "invalid UTF-8",
+		"# list\rmatch_commands = ['idea']\r":                    "not valid TOML",
+		"match_commands = ['idea',\xa0'code']":                   "not valid TOML",
+	} {
+		_, err := Parse("f.toml", []byte(text))
+		require.ErrorContains(t, err, want, text)
+		require.NotContains(t, err.Error(), "quotes", text)
+	}
+}
