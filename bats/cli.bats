@@ -105,6 +105,54 @@ only() {
   [[ ${lines[1]} == "kubectl --kubeconfig=$CONFIG "*' annotate node ws-1 '*reclaim-requested=true* ]]
 }
 
+@test "k0s is found although sudo has removed its directory from PATH" {
+  idler
+  own idea
+  config "match_commands = ['$OWN']"
+  start "$OWN"
+  stub k0s 'echo "7 uid-1 "'
+  only env bash tr mktemp rm pgrep
+  K0S_DIRECTORY=$BATS_TEST_TMPDIR/bin PATH=$ONLY run -0 "$TOOL" --once "--config=$CONFIG" --node-name=ws-1 "--kubeconfig=$CONFIG"
+  [[ $(calls k0s) == *' annotate node ws-1 '*reclaim-requested=true* ]]
+}
+
+@test "the script runs without being a file" {
+  local way ways=(
+    'bash -s -- "$@" <"$TOOL"' 'cat "$TOOL" | bash -s -- "$@"' 'cat "$TOOL" | bash /dev/stdin "$@"' 'bash <(cat "$TOOL") "$@"'
+    'bash -c "$(<"$TOOL")" -- "$@"' 'bash -c "$(<"$TOOL")" "$@"' 'eval "$(<"$TOOL")"'
+  )
+  idler
+  own idea
+  for way in "${ways[@]}"; do
+    TOOL=$TOOL run -1 bash -c "$way" bash --dry-run --once --config "$CONFIG"
+    [[ $output == *'nothing matched' ]]
+  done
+  config "match_commands = ['$OWN']"
+  start "$OWN"
+  for way in "${ways[@]}"; do
+    TOOL=$TOOL run -0 bash -c "$way" bash --dry-run --once --config "$CONFIG"
+    [[ $output == *"match: pid $STARTED,"*'would annotate'* ]]
+  done
+}
+
+@test "the request is written after the SSH session has ended" {
+  idler
+  own idea
+  config "match_commands = ['$OWN']"
+  start "$OWN"
+  stub kubectl 'echo "7 uid-1 "'
+  mkfifo "$BATS_TEST_TMPDIR/session"
+  # The log goes to a pipe without a reader from its second line on, which is that of the match.
+  stub pgrep "[[ \$1 == --version ]] || while [[ ! -e '$BATS_TEST_TMPDIR/ended' ]]; do sleep 0.1; done; exec '$(type -P pgrep)' \"\$@\""
+  bash -s -- --once "--config=$CONFIG" --node-name=ws-1 "--kubeconfig=$CONFIG" <"$TOOL" 2>"$BATS_TEST_TMPDIR/session" 3>&- &
+  WATCHER=$!
+  PIDS+=("$WATCHER")
+  read -r _ <"$BATS_TEST_TMPDIR/session"
+  touch "$BATS_TEST_TMPDIR/ended"
+  wait "$WATCHER"
+  [[ $(calls kubectl) == *' annotate node ws-1 '*reclaim-requested=true* ]]
+}
+
 @test "a value may follow its flag after an equals sign" {
   cp "$CONFIG" "$BATS_TEST_TMPDIR/a=b c.toml"
   HOME=$BATS_TEST_TMPDIR run -1 "$TOOL" --once=true --dry-run=client '--config=~/a=b c.toml' --interval-ms=20

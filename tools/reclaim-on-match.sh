@@ -18,6 +18,7 @@ readonly REASON_BYTES=256
 readonly REFUSALS=5
 readonly PATTERN_BYTES=64 # length of a substring that pgrep searches for; the rest is compared afterwards
 readonly RENEW_MS=45000   # the controller accepts a state for two minutes
+readonly K0S_DIRECTORY=/usr/local/bin
 # Components of the node. Their arguments contain labels and names of pods.
 readonly MACHINERY='^(k0s|kubelet|containerd|containerd-shim|crio|conmon|runc|crun|5spot-reclaim-a|runc:\[.*)$'
 # A script that was started by env has one of these command names.
@@ -43,6 +44,9 @@ or --dry-run, or while the real agent is armed.
 Examples
   # In a clone: list all running programs that would reclaim this computer
   tools/reclaim-on-match.sh --once --dry-run --config deploy/node-agent/reclaim.toml
+
+  # The same for another computer, without copying the script
+  ssh ws-1 bash -s -- --once --dry-run --config reclaim.toml <tools/reclaim-on-match.sh
 
   # On a lent workstation: watch, and reclaim it when a listed program starts
   sudo ./reclaim-on-match.sh --node-name ws-1 --config reclaim.toml
@@ -706,7 +710,7 @@ write_request() {
     pause $((delay / 2 + RANDOM % (delay / 2 + 1)))
     delay=$((delay * 2 < 5000 ? delay * 2 : 5000))
   done
-  log "requested: Node $node_name carries the request"
+  log "requested: Node $node_name carries the request" || true # the SSH session may have ended
 }
 
 show_request() {
@@ -835,8 +839,10 @@ check_tools() {
 # find_kubectl falls back to the kubectl that is built into k0s, because a worker often has no other.
 find_kubectl() {
   if type -P kubectl >/dev/null; then return; fi
-  type -P k0s >/dev/null || die "$CANNOT_WATCH" "kubectl is missing; install it, or add the directory of k0s to PATH"
-  KUBECTL=(k0s kubectl)
+  local k0s
+  # On RHEL, sudo removes /usr/local/bin from PATH.
+  k0s=$(PATH=$PATH:$K0S_DIRECTORY type -P k0s) || die "$CANNOT_WATCH" "kubectl is missing; install it, or add the directory of k0s to PATH"
+  KUBECTL=("$k0s" kubectl)
 }
 
 # check_view fails if other processes are hidden, by hidepid or a PID namespace. Otherwise nothing
@@ -866,6 +872,8 @@ prepare() {
   trap 'exit 129' HUP
   trap 'exit 130' INT
   trap 'exit 143' TERM
+  # The script outlives an SSH session without a terminal. Logging a match must not end it before the request.
+  [[ -n $dry_run ]] || trap : PIPE
   exec {silence}<> <(:) # has no writer, so that a read with a timeout sleeps
   read_depths
 }
@@ -889,5 +897,10 @@ main() {
   write_request
 }
 
-# The tests source this file as a library.
-if [[ ${BASH_SOURCE[0]} == "$0" ]]; then main "$@"; fi
+# The tests source this file as a library. With bash -s and bash -c, BASH_SOURCE is not set.
+if [[ ${BASH_SOURCE[0]:-$0} == "$0" ]]; then
+  # bash -c takes its first argument for the script's name. A lost --dry-run would reclaim the machine.
+  [[ $0 != --?* && $0 != -h ]] || set -- "$0" "$@"
+  main "$@"
+  exit
+fi
