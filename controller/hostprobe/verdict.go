@@ -24,6 +24,8 @@ type Verdict struct {
 	// Waiting is the message of the condition HostAway. It is empty if the Machine may be created or
 	// deleted, because the host answers or is given up.
 	Waiting string
+	// Address is where the host of a Machine was probed in vain, as host:port.
+	Address string
 	// Silent reports whether the Node's kubelet does not report either, so that its pods can be
 	// released.
 	Silent bool
@@ -45,7 +47,7 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 		ctrl.LoggerFrom(ctx).Info("Abandoning a host that does not answer", "address", address)
 		return Verdict{GivenUp: true}, nil
 	}
-	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address)}
+	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address), Address: address}
 	if node != nil && node.Silent {
 		verdict.Silent, verdict.Off = true, h.knownOff(sm, node.Since, now)
 		if node.UsesVolumes() && !verdict.Off && !node.OutOfService {

@@ -177,7 +177,7 @@ func blockedReasons() []string {
 		v1alpha1.ReasonInvalidSchedule, v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNameTaken, v1alpha1.ReasonOtherName,
 		v1alpha1.ReasonKindNotServed, v1alpha1.ReasonRefused, v1alpha1.ReasonAddressInUse, smstatus.StatusOutdated,
 		// The join.
-		v1alpha1.ReasonHostUnfit, v1alpha1.ReasonWaitingForBootstrap, v1alpha1.ReasonWaitingForInfrastructure, v1alpha1.ReasonWaitingForNode,
+		v1alpha1.ReasonHostUnfit, v1alpha1.ReasonHostAway, v1alpha1.ReasonWaitingForBootstrap, v1alpha1.ReasonWaitingForInfrastructure, v1alpha1.ReasonWaitingForNode,
 		// The Node and its agent.
 		v1alpha1.ReasonNodeNotReady, v1alpha1.ReasonNodeGone, v1alpha1.ReasonNodeIdentityMismatch, v1alpha1.ReasonDiskPressure,
 		v1alpha1.ReasonMemoryPressure, v1alpha1.ReasonPIDPressure, v1alpha1.ReasonNetworkUnavailable,

@@ -38,6 +38,9 @@ func (s *scope) facts() facts {
 
 func (s *scope) deleted() bool { return s.sm.DeletionTimestamp != nil }
 
+// takenOut reports whether a user has withdrawn the machine from its cluster.
+func (s *scope) takenOut() bool { return s.deleted() || s.sm.Spec.KillSwitch || !s.sm.Spec.IsEnabled() }
+
 // clusterDeleted reports whether the Cluster is being deleted. Cluster API then deletes its
 // Machines, and no new one is created.
 func (s *scope) clusterDeleted() bool {

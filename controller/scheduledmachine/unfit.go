@@ -31,10 +31,9 @@ func (r *Reconciler) readAddressChange(_ context.Context, s *scope) (wait, error
 func (s *scope) setHostUnfit() {
 	const kind = v1alpha1.ConditionHostUnfit
 	conditions, known := &s.sm.Status.Conditions, s.condition(kind)
-	takenOut := s.deleted() || s.sm.Spec.KillSwitch || !s.sm.Spec.IsEnabled()
 	accepted := s.machine != nil && isSetUp(s.machine)
 	switch {
-	case takenOut, accepted, s.addressChanged:
+	case s.takenOut(), accepted, s.addressChanged:
 		if meta.RemoveStatusCondition(conditions, kind) {
 			meta.RemoveStatusCondition(conditions, v1alpha1.ConditionAwaitingProgress) // the next wait gets its own deadline
 		}

@@ -112,6 +112,8 @@ func (m machine) describeWait(wait metav1.Condition) *Problem {
 	switch {
 	case wait.Reason == v1alpha1.ReasonHostUnfit:
 		return problem(wait.Reason, "does not join: "+withoutTimeOfDay(wait.Message), wait)
+	case wait.Reason == v1alpha1.ReasonHostAway:
+		return problem(wait.Reason, "does not join: its Machine waits for the host at its previous address", wait)
 	case m.is(v1alpha1.ConditionShuttingDown):
 		return isNotRemoved(wait)
 	case wait.Reason == v1alpha1.ReasonWaitingForInfrastructure:

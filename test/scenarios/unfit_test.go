@@ -120,7 +120,7 @@ const specOtherHost = `"infrastructureSpec":{"spec":{"address":"ws-9"}}`
 func TestUnfitHost_IsForgottenWhenTheAddressChanges(t *testing.T) {
 	each(t, map[string]func(hostFixture){
 		"the wrong host is on":   func(d hostFixture) { d.PowerOn(); d.spec(specOtherHost) },
-		"the wrong host sleeps":  func(d hostFixture) { d.spec(specOtherHost) },
+		"the wrong host wakes":   func(d hostFixture) { d.spec(specOtherHost); d.w.Pass(5 * time.Minute); d.PowerOn() },
 		"the schedule is closed": func(d hostFixture) { d.closeSchedule(); d.spec(specOtherHost) },
 		"after a restart": func(d hostFixture) {
 			d.closeSchedule()
@@ -132,6 +132,8 @@ func TestUnfitHost_IsForgottenWhenTheAddressChanges(t *testing.T) {
 			d.w.StopController()
 			d.spec(specOtherHost)
 			d.w.StartController(sim.Flags{})
+			d.awaitCondition("HostUnfit=/", "")
+			d.PowerOn()
 		},
 	}, func(_ *testing.T, d hostFixture, _ string, correct func(hostFixture)) {
 		d.sleepUnfit()
