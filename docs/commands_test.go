@@ -2,7 +2,6 @@ package docs
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,15 +12,25 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
+// filesWithCommands returns the manual, and the sources of messages that suggest commands.
+func filesWithCommands(t *testing.T) []string {
+	t.Helper()
+	return sources(t, "*.md", "*/*.md", "../*.md", "../agent/*/*.go", "../controller/*/*.go", "../controller/*/*.sh", "../deploy/samples/*",
+		"../tools/*.sh", "../tools/kubectl-fivespot/*.go", "../tools/kubectl-fivespot/*/*.go")
+}
+
+// On RHEL, Rocky Linux and AlmaLinux, sudo does not search /usr/local/bin.
+func TestCommands_GiveSudoTheFullPath(t *testing.T) {
+	withoutPath := regexp.MustCompile(`sudo\s+(-\S+\s+)*(5spot-reclaim-agent|k0s)\b.*`)
+	for _, file := range filesWithCommands(t) {
+		assert.Empty(t, withoutPath.FindAllString(readWhole(t, file), -1), file)
+	}
+}
+
 // Flux removes the fields of kubectl's own field managers. An owner's opt-out would last until the
 // next synchronization.
 func TestCommands_SurviveFlux(t *testing.T) {
-	var files []string
-	for _, pattern := range []string{"*.md", "*/*.md", "../*.md", "../controller/*/*.go", "../tools/kubectl-fivespot/*.go", "../tools/kubectl-fivespot/*/*.go"} {
-		found, err := filepath.Glob(pattern)
-		require.NoError(t, err)
-		files = append(files, slices.DeleteFunc(found, func(file string) bool { return strings.HasSuffix(file, "_test.go") })...)
-	}
+	files := filesWithCommands(t)
 	write := regexp.MustCompile(`kubectl .*\b(patch|annotate|label|edit|set env) .*\b(sm|scheduledmachine|deployment|cluster|secret)\b.*`)
 	commands := 0
 	for _, file := range files {

@@ -70,9 +70,9 @@ Exit codes (see "status --help" for those of status):
   2  the command line or the configuration is invalid
   3  check or explain found a running process that matches`
 
-const examples = `  5spot-reclaim-agent check          # list the running programs that match
-  sudo 5spot-reclaim-agent status    # show whether this machine is lent
-  sudo 5spot-reclaim-agent reclaim   # take the machine back now`
+const examples = `  5spot-reclaim-agent check                         # list the running programs that match
+  sudo /usr/local/bin/5spot-reclaim-agent status    # show whether this machine is lent
+  sudo /usr/local/bin/5spot-reclaim-agent reclaim   # take the machine back now`
 
 // errReported sets the exit code of a command that has already printed its result.
 var errReported = errors.New("reported")

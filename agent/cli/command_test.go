@@ -181,7 +181,7 @@ func TestStatus_SuggestsSudoIfItMayNotReadTheCredential(t *testing.T) {
  users: [{name: u, user: {client-certificate: "` + private + `", client-key: "` + private + `"}}]}`)
 	for _, kubeconfig := range []string{private, withPrivateKey} {
 		require.Equal(t, ExitFailed, h.run("status", "--config", h.config(java), "--kubeconfig", kubeconfig), h.out.String())
-		require.Regexp(t, `Node: .*permission denied.*with sudo`, h.out.String())
+		require.Regexp(t, `Node: .*permission denied.*with sudo: sudo /usr/local/bin/5spot-reclaim-agent status`, h.out.String())
 	}
 }
 

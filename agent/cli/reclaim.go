@@ -26,8 +26,8 @@ func reclaimCommand(env Env, o *options) *cobra.Command {
 If the controller has not acted after five seconds, the host's guard kills the pods and cleans the
 host. On a host without a guard, the command retries until the API server answers or you press
 Ctrl-C.`,
-		Example: `  sudo 5spot-reclaim-agent reclaim
-  sudo 5spot-reclaim-agent reclaim "video call"`,
+		Example: `  sudo /usr/local/bin/5spot-reclaim-agent reclaim
+  sudo /usr/local/bin/5spot-reclaim-agent reclaim "video call"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			reason := strings.Join(args, " ")
 			if reason == "" {

@@ -35,7 +35,7 @@ The command normally runs as a systemd service, and exits on SIGTERM.
 
 The agent reloads its configuration file when the file changes, and on SIGHUP. If there is no Node,
 no credential or no entry to match, the agent keeps running and waits.`,
-		Example: `  sudo 5spot-reclaim-agent run --config reclaim.toml --log-level debug`,
+		Example: `  sudo /usr/local/bin/5spot-reclaim-agent run --config reclaim.toml --log-level debug`,
 		Args:    help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log, err := logging.logger(env)

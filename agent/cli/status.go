@@ -14,6 +14,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/agent/config"
 	"5spot.finos.org/node-reclaim/agent/desk"
+	"5spot.finos.org/node-reclaim/agent/installer"
 	"5spot.finos.org/node-reclaim/agent/node"
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/internal/help"
@@ -76,8 +77,8 @@ Exit codes:
   2  the configuration is invalid
   3  the Node has a reclaim request
   4  the machine is not lent: it has no Node, or no credential for one`,
-		Example: `  sudo 5spot-reclaim-agent status
-  sudo 5spot-reclaim-agent status -o json`,
+		Example: `  sudo /usr/local/bin/5spot-reclaim-agent status
+  sudo /usr/local/bin/5spot-reclaim-agent status -o json`,
 		Args: help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			print, known := map[string]func(io.Writer, status) error{"text": printStatus, "json": encode[status]}[output]
@@ -108,7 +109,7 @@ func newStatus(ctx context.Context, env Env, o *options) status {
 	}
 	if v.Denied {
 		s.Node.denied = true
-		s.Node.Detail += "; run this command with sudo"
+		s.Node.Detail += "; run this command with sudo: sudo " + installer.ProgramPath + " status"
 	}
 	if agent, err := reclaim.ParseAgentState(v.Node.Annotations[reclaim.AnnotationAgentState]); err == nil {
 		s.Agent, s.Silent = &agent, expired(agent, env.Clock.Now())

@@ -16,7 +16,7 @@ func uninstallCommand(env Env) *cobra.Command {
 		Long: `Stop the agent and remove its files, except those that were changed after the installation. The
 command needs no cluster. If the DaemonSet still has a pod on this host, that pod installs the agent
 again.`,
-		Example: `  sudo 5spot-reclaim-agent uninstall`,
+		Example: `  sudo /usr/local/bin/5spot-reclaim-agent uninstall`,
 		Args:    help.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log, err := logOptions{format: "text"}.logger(env)

@@ -71,7 +71,7 @@ func Decide(f Facts) Verdict {
 	v := f.wanted()
 	if v.Answer == Uninstall && f.replaced() {
 		return Verdict{Answer: HandsOff, Why: fmt.Sprintf("the agent was installed for a Node with UID %s, but the current Node has UID %s (%s): "+
-			"run `sudo 5spot-reclaim-agent uninstall` on this host, or restore spec.killIfCommands and the DaemonSet to keep the agent", f.Record.NodeUID, node.UID, v.Why)}
+			"run `sudo /usr/local/bin/5spot-reclaim-agent uninstall` on this host, or restore spec.killIfCommands and the DaemonSet to keep the agent", f.Record.NodeUID, node.UID, v.Why)}
 	}
 	return v
 }
@@ -111,7 +111,7 @@ func (f Facts) mismatch() string {
 			"and check that no other host uses this Node name", f.Node.MachineID, f.MachineID)
 	case f.Record != nil && f.Record.MachineID != f.MachineID:
 		return fmt.Sprintf("%s was written on a host with machine id %q and this one has %q (a copied disk?): "+
-			"run `sudo 5spot-reclaim-agent uninstall` on this host", RecordPath, f.Record.MachineID, f.MachineID)
+			"run `sudo /usr/local/bin/5spot-reclaim-agent uninstall` on this host", RecordPath, f.Record.MachineID, f.MachineID)
 	}
 	return ""
 }

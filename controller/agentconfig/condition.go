@@ -158,9 +158,9 @@ func (d desired) mirror(o *observed) *verdict {
 	case !d.node.Ready:
 		return unknown(v1alpha1.ReasonStale, "Node %s is not Ready; the agent last reported %q", d.node.Name, state.State)
 	case d.expired:
-		return no(v1alpha1.ReasonSilent, "The agent has stopped reporting: it does not run, or cannot reach the API server; `sudo 5spot-reclaim-agent status` on the host shows the cause")
+		return no(v1alpha1.ReasonSilent, "The agent has stopped reporting: it does not run, or cannot reach the API server; `sudo /usr/local/bin/5spot-reclaim-agent status` on the host shows the cause")
 	case state.State == reclaim.StateStandby:
-		return no(v1alpha1.ReasonStandby, "The agent is in standby; `sudo 5spot-reclaim-agent status` on the host shows the cause")
+		return no(v1alpha1.ReasonStandby, "The agent is in standby; `sudo /usr/local/bin/5spot-reclaim-agent status` on the host shows the cause")
 	case !d.acceptsList(state):
 		return no(v1alpha1.ReasonConfigPending, "The agent runs with configuration %q instead of the current %q. %s",
 			state.ConfigHash, d.list.hash, d.remedy("an agent with its own list", v1alpha1.AgentCheckOwnList))
