@@ -4,10 +4,10 @@ import "k8s.io/apimachinery/pkg/runtime"
 
 // ObjectTemplate is the template of a provider's object.
 type ObjectTemplate struct {
-	// apiVersion is the API version of the object, for example bootstrap.cluster.x-k8s.io/v1beta1.
+	// apiVersion is the API version of the object, for example bootstrap.cluster.x-k8s.io/v1beta2.
 	// +required
 	// +kubebuilder:validation:MaxLength=128
-	// +kubebuilder:validation:XValidation:rule="self.matches('^(bootstrap\\\\.cluster\\\\.x-k8s\\\\.io|infrastructure\\\\.cluster\\\\.x-k8s\\\\.io|k0smotron\\\\.io)/v[a-z0-9]+$')",message="apiVersion: the group must be bootstrap.cluster.x-k8s.io, infrastructure.cluster.x-k8s.io or k0smotron.io, for example infrastructure.cluster.x-k8s.io/v1beta1"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^(bootstrap\\\\.cluster\\\\.x-k8s\\\\.io|infrastructure\\\\.cluster\\\\.x-k8s\\\\.io|k0smotron\\\\.io)/v[a-z0-9]+$')",message="apiVersion: the group must be bootstrap.cluster.x-k8s.io, infrastructure.cluster.x-k8s.io or k0smotron.io, for example infrastructure.cluster.x-k8s.io/v1beta2"
 	APIVersion string `json:"apiVersion"`
 	// kind is the kind of the object, for example K0sWorkerConfig.
 	// +required

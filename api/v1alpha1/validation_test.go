@@ -95,7 +95,7 @@ func (s server) refusesBadValues(t *testing.T) {
 		date     = "spec.schedule.except: must be a valid date or date range, for example 2026-12-24 or 2026-12-24/2027-01-02"
 		order    = "spec.schedule.except: a range must begin with the earlier date, for example 2026-12-24/2027-01-02"
 		timeout  = "a timeout must be a whole number with unit s, m or h, at most 24h, for example 5m"
-		group    = "for example infrastructure.cluster.x-k8s.io/v1beta1"
+		group    = "for example infrastructure.cluster.x-k8s.io/v1beta2"
 		reserved = "spec.nodeTaints.key: the prefixes 5spot.finos.org/, kubernetes.io/, node.kubernetes.io/ and node-role.kubernetes.io/ are reserved; use your own, for example workload"
 		mac      = "spec.wakeOnLAN.macAddress: must be the address of one network card, as ip link shows it, for example 3c:52:82:0a:1b:2c"
 		target   = "spec.wakeOnLAN.address: must be the IPv4 broadcast address of the host's subnet"

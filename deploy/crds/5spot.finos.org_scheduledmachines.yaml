@@ -96,13 +96,13 @@ spec:
                 properties:
                   apiVersion:
                     description: apiVersion is the API version of the object, for
-                      example bootstrap.cluster.x-k8s.io/v1beta1.
+                      example bootstrap.cluster.x-k8s.io/v1beta2.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
                     - message: 'apiVersion: the group must be bootstrap.cluster.x-k8s.io,
                         infrastructure.cluster.x-k8s.io or k0smotron.io, for example
-                        infrastructure.cluster.x-k8s.io/v1beta1'
+                        infrastructure.cluster.x-k8s.io/v1beta2'
                       rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
                   kind:
                     description: kind is the kind of the object, for example K0sWorkerConfig.
@@ -228,13 +228,13 @@ spec:
                 properties:
                   apiVersion:
                     description: apiVersion is the API version of the object, for
-                      example bootstrap.cluster.x-k8s.io/v1beta1.
+                      example bootstrap.cluster.x-k8s.io/v1beta2.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
                     - message: 'apiVersion: the group must be bootstrap.cluster.x-k8s.io,
                         infrastructure.cluster.x-k8s.io or k0smotron.io, for example
-                        infrastructure.cluster.x-k8s.io/v1beta1'
+                        infrastructure.cluster.x-k8s.io/v1beta2'
                       rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
                   kind:
                     description: kind is the kind of the object, for example K0sWorkerConfig.
@@ -1477,13 +1477,13 @@ spec:
                 properties:
                   apiVersion:
                     description: apiVersion is the API version of the object, for
-                      example bootstrap.cluster.x-k8s.io/v1beta1.
+                      example bootstrap.cluster.x-k8s.io/v1beta2.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
                     - message: 'apiVersion: the group must be bootstrap.cluster.x-k8s.io,
                         infrastructure.cluster.x-k8s.io or k0smotron.io, for example
-                        infrastructure.cluster.x-k8s.io/v1beta1'
+                        infrastructure.cluster.x-k8s.io/v1beta2'
                       rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
                   kind:
                     description: kind is the kind of the object, for example K0sWorkerConfig.
@@ -1609,13 +1609,13 @@ spec:
                 properties:
                   apiVersion:
                     description: apiVersion is the API version of the object, for
-                      example bootstrap.cluster.x-k8s.io/v1beta1.
+                      example bootstrap.cluster.x-k8s.io/v1beta2.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
                     - message: 'apiVersion: the group must be bootstrap.cluster.x-k8s.io,
                         infrastructure.cluster.x-k8s.io or k0smotron.io, for example
-                        infrastructure.cluster.x-k8s.io/v1beta1'
+                        infrastructure.cluster.x-k8s.io/v1beta2'
                       rule: self.matches('^(bootstrap\\.cluster\\.x-k8s\\.io|infrastructure\\.cluster\\.x-k8s\\.io|k0smotron\\.io)/v[a-z0-9]+$')
                   kind:
                     description: kind is the kind of the object, for example K0sWorkerConfig.

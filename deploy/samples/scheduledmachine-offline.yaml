@@ -16,7 +16,7 @@ spec:
   afterReclaim: Return
   hostIsolation: Full
   bootstrapSpec:
-    apiVersion: bootstrap.cluster.x-k8s.io/v1beta1
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
       version: v1.36.3+k0s.2
@@ -45,7 +45,7 @@ spec:
             [host."https://mirror.example.org"]
             capabilities = ["pull", "resolve"]
   infrastructureSpec:
-    apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+    apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
     spec:
       address: 192.0.2.24

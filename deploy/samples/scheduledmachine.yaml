@@ -33,12 +33,13 @@ spec:
   gracefulShutdownTimeout: 5m
   nodeDrainTimeout: 10m
   bootstrapSpec:
-    apiVersion: bootstrap.cluster.x-k8s.io/v1beta1
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
+      # The k0s version of the cluster. With another minor version, the host may never join.
       version: v1.36.3+k0s.2
   infrastructureSpec:
-    apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+    apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
     spec:
       address: 192.0.2.21

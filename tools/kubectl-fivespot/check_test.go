@@ -24,6 +24,7 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 		{"one address twice", nodesShareAnAddress},
 		{"pasted script", movesFromThePastedScript},
 		{"wake address", wakeAddressIsNotBroadcast},
+		{"k0s version", k0sVersionDoesNotFit},
 		{"few rights", kubeconfigHasFewRights},
 		{"aggregated API", aggregatedAPIFails},
 	} {

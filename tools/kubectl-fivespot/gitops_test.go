@@ -123,6 +123,9 @@ func documentedChanges(t *testing.T) []string {
 		pages, err := filepath.Glob(filepath.Join(controlplane.Root(), pattern))
 		require.NoError(t, err)
 		for _, page := range pages {
+			if filepath.Base(page) == "k0s.md" {
+				continue // it changes the templates, which are always in Git, so it says to use a commit
+			}
 			text, err := os.ReadFile(page)
 			require.NoError(t, err)
 			for _, match := range change.FindAllStringSubmatch(strings.ReplaceAll(string(text), "\\\n", ""), -1) {

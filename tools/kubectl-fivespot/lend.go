@@ -37,9 +37,9 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 		if wanted, err = p.create(cmd.Context(), wanted, until, o.dryRun == "server"); len(wanted) == 0 {
 			return err
 		}
-		p.warnOfPodSecurity(cmd, wanted[0])
-		printNotes(cmd, o.keptNotes(wanted))
+		printNotes(cmd, p.clusterNotes(cmd, wanted), o.keptNotes(wanted))
 	}
+	printNotes(cmd, o.defaultListNotes(wanted))
 	// The output of a real run ends up in logs, so only a dry run prints keys.
 	objects := []*unstructured.Unstructured{}
 	for _, m := range wanted {
@@ -56,16 +56,30 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 	return errors.Join(err, p.print(list, func(to io.Writer) error { return p.writeLent(to, o, wanted, until) }))
 }
 
-// warnOfPodSecurity checks the cluster of one machine, because all of a command have the same.
-func (p *plugin) warnOfPodSecurity(cmd *cobra.Command, m *lend.Machine) {
-	sm := &v1alpha1.ScheduledMachine{}
+// clusterNotes compares the machines with their child cluster.
+func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) (notes []string) {
 	c, err := p.connect(p.config)
-	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(m.Object, sm) != nil {
-		return // create and writeLent report these errors
+	if err != nil {
+		return nil // create reports this error
 	}
-	if warning := (&check.Checker{Client: c}).PodSecurity(cmd.Context(), sm, cmp.Or(p.podSecurityTimeout, defaultPodSecurityTimeout)); warning != "" {
-		cmd.PrintErrln("Warning: " + printable(warning))
+	machines := make([]v1alpha1.ScheduledMachine, len(lent))
+	for i, m := range lent {
+		if runtime.DefaultUnstructuredConverter.FromUnstructured(m.Object, &machines[i]) != nil {
+			return nil // writeLent reports this error
+		}
 	}
+	checker := &check.Checker{Client: c, Namespace: machines[0].Namespace}
+	// All machines of a command have the same cluster.
+	if warning := checker.PodSecurity(cmd.Context(), &machines[0], cmp.Or(p.podSecurityTimeout, defaultPodSecurityTimeout)); warning != "" {
+		notes = append(notes, "Warning: "+warning)
+	}
+	for _, f := range checker.K0sVersions(cmd.Context(), machines).WithFlags(clusterFlags(cmd)).Findings {
+		if len(f.Objects) == 1 {
+			f.Next = strings.Replace(f.Next, " sm NAME ", " sm "+f.Objects[0]+" ", 1)
+		}
+		notes = append(notes, fmt.Sprintf("Warning: %s: %s; to correct it: %s", some(f.Objects), f.Message, f.Next))
+	}
+	return notes
 }
 
 // build returns at least one machine.

@@ -84,7 +84,7 @@ func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 		"machine named server":      {"", "server --address=ws-2.test", "name: server", "^$"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			manifest, notes := dryRun(t, tt.inventory, strings.Fields(tt.flags+" --ssh-secret=k --timezone=UTC")...)
+			manifest, notes := dryRun(t, tt.inventory, strings.Fields(tt.flags+" --ssh-secret=k --timezone=UTC --programs=comm:idea")...)
 			require.Regexp(t, tt.manifest, manifest)
 			require.Regexp(t, tt.notes, notes)
 		})

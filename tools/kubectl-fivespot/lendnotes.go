@@ -101,7 +101,7 @@ func (o *lendOptions) programNotes() (notes []string) {
 		case pasted.MatchString(name), hasDashedLines && dashed.MatchString(name):
 			notes = append(notes, fmt.Sprintf("Warning: %.40q is matched with its punctuation; remove that if it comes from a pasted list.", entry))
 		case looksLikeSeveral(name):
-			notes = append(notes, fmt.Sprintf("Warning: %.40q is treated as one program; separate several with commas.", name))
+			notes = append(notes, fmt.Sprintf("Warning: %.40q is treated as one program; if these are several programs, separate them with commas.", name))
 		case strings.Contains(name, "/"), strings.Count(name, ".") > 1: // a path, or a Java class
 		case name != strings.ToLower(name):
 			notes = append(notes, fmt.Sprintf("Warning: %.40q does not match %.40q; entries are case-sensitive, so write the name as ps -e shows it on the host.", name, strings.ToLower(name)))
@@ -153,6 +153,16 @@ func (o *lendOptions) versionNotes() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("Warning: --k0s-version %.40q cannot be downloaded; give a release of k0s, for example v1.36.3+k0s.2.", o.k0sVersion)}
+}
+
+// defaultListNotes points out that new machines get the default programs, which match too much.
+func (o *lendOptions) defaultListNotes(machines []*lend.Machine) []string {
+	if o.programs != nil || o.like != "" || !slices.ContainsFunc(machines, func(m *lend.Machine) bool { return !m.Exists }) {
+		return nil
+	}
+	return []string{"Note: without --programs, killIfCommands is [idea, steam], so commands such as `less ideas.md` also reclaim the machine. " +
+		"For JetBrains IDEs and Steam games only, use --programs 'comm:idea,comm:fsnotifier,com.intellij.idea.Main,/reaper SteamLaunch'; " +
+		"for an existing machine, edit spec.killIfCommands."}
 }
 
 // keptNotes points out that --for has opened machines to which the other flags did not apply.

@@ -25,7 +25,7 @@ func TestLend_OfflineFlagsGiveTheSample(t *testing.T) {
 		require.Equal(t, sample, again)
 		plain, _ := lendOffline(t, flags...)
 		bootstrap := func(manifest string) string {
-			return manifest[strings.Index(manifest, "bootstrapSpec:"):strings.Index(manifest, "clusterName:")]
+			return manifest[strings.Index(manifest, "kind: K0sWorkerConfig"):strings.Index(manifest, "clusterName:")]
 		}
 		require.Equal(t, bootstrap(sample), bootstrap(plain))
 	}
@@ -44,11 +44,12 @@ func TestLend_WarnsOfCompressedSources(t *testing.T) {
 		"--image-bundle=/opt/images.tar.gz", "--image-bundle=/opt/images.tgz", "--image-bundle= '/opt/IMAGES.TAR.ZST' ", "--image-bundle=/opt/images.tar.xz",
 		"--image-bundle=/opt/images.zip", "--k0s-url=https://files.test/k0s.gz", "--k0s-url=https://files.test/k0s.tar",
 	} {
-		manifest, notes := lendOffline(t, flag)
+		manifest, notes := lendOffline(t, flag, "--programs=comm:idea")
 		require.NotEmpty(t, manifest, flag)
 		require.Regexp(t, "^Warning: "+strings.Split(flag, "=")[0]+" .*unpack it.*\n$", notes)
 	}
-	_, notes := lendOffline(t, "--image-bundle=/opt/a.gz/k0s-airgap-bundle-v1.36.3+k0s.0-amd64", "--k0s-url=https://files.test/k0s-v1.36.3+k0s.0")
+	_, notes := lendOffline(t, "--programs=comm:idea",
+		"--image-bundle=/opt/a.gz/k0s-airgap-bundle-v1.36.3+k0s.0-amd64", "--k0s-url=https://files.test/k0s-v1.36.3+k0s.0")
 	require.Empty(t, notes)
 }
 

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -66,7 +68,7 @@ func TestLend_WarnsOfLostEntries(t *testing.T) {
 			"comm:idea # IDE com.intellij.idea.Main", "comm:idea # IDE /reaper SteamLaunch",
 			"- idea #IDE, steam", "[comm:idea] # the IDE comm:blender", "- idea # the IDE, comm:blender\n- steam",
 		},
-		"is treated as one program": {
+		"is treated as one program; if these are several programs": {
 			"com.intellij.idea.Main comm:idea", "steam com.intellij.idea.Main", "com.intellij.idea.Main /reaper SteamLaunch",
 			"/reaper SteamLaunch comm:idea", "/opt/matlab/ steam", "steam /opt/matlab/", "/opt/idea blender",
 		},
@@ -90,7 +92,23 @@ func TestLend_DoesNotWarnOfValidEntries(t *testing.T) {
 }
 
 // The sample, from which lend takes its other defaults, lists different programs.
-func TestLend_KeepsItsReleasedPrograms(t *testing.T) {
-	entries, _ := lentPrograms(t)
+func TestLend_KeepsItsReleasedProgramsAndSuggestsBetterOnes(t *testing.T) {
+	entries, notes := lentPrograms(t)
 	require.Equal(t, []string{"idea", "steam"}, entries)
+	suggested := regexp.MustCompile(`--programs '(.*)'`).FindStringSubmatch(notes)
+	require.NotNil(t, suggested, notes)
+
+	ofSample, notes := lentPrograms(t, "--like=../../deploy/samples/scheduledmachine.yaml")
+	require.Empty(t, notes)
+	entries, notes = lentPrograms(t, "--programs", suggested[1])
+	require.Equal(t, ofSample, entries)
+	require.Empty(t, notes)
+}
+
+// The sample has newer API versions. The file is the output of 1.7.1.
+func TestLend_KeepsItsReleasedManifest(t *testing.T) {
+	released, err := os.ReadFile("testdata/lend-1.7.1.yaml")
+	require.NoError(t, err)
+	manifest, _ := dryRun(t, "", "ws-1", "--address=ws-1.test", "--ssh-secret=key", "--timezone=UTC", "--namespace=team-a")
+	require.Equal(t, string(released), manifest)
 }

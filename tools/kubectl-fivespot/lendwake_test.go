@@ -21,7 +21,7 @@ func TestLend_WakesOnlyWhenAsked(t *testing.T) {
 	model := like(t, "\n  clusterName:", "\n  wakeOnLAN: {macAddress: 02-00-00-00-00-01, address: 192.0.2.255}\n  clusterName:")
 	locked := like(t, "\n  clusterName:", "\n  lendWhileLocked: true\n  clusterName:")
 	for _, tt := range []struct{ inventory, flags, manifest, notes string }{
-		{"", one + mac + "--wake-address=192.0.2.255:7 --lend-while-locked", `(?s)lendWhileLocked: true.*port: 7`, "^Note: .*returnAfter: 1h.*\n$"},
+		{"", one + mac + "--wake-address=192.0.2.255:7 --lend-while-locked --programs=comm:idea", `(?s)lendWhileLocked: true.*port: 7`, "^Note: .*returnAfter: 1h.*\n$"},
 		{"name,ip,mac,WoL address\nws-2,ws-2.test,3c52820a1b2c,192.0.2.255", "", "macAddress", `wake-address="WoL address"`},
 		{"name,ip,mac\nws-2,ws-2.test,unknown", "", "", `give --wake-address\n.*not used: \["mac"\]`},
 		{"name,ip,mac\nws-2,ws-2.test,n/a", "--wake-address=192.0.2.255", "", "stdin:2: ws-2 has no mac-address, so Wake-on-LAN is off"},

@@ -28,7 +28,7 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 	every := func(check func(*machine) []Finding) []Finding {
 		return each(c.machines, func(sm *machine) []Finding { return about(c.withNamespace(check(sm)), c.name(sm.Namespace, sm.Name)) })
 	}
-	report.add("templates", every(c.templates)...)
+	report.add("templates", append(every(c.templates), c.K0sVersions(ctx, c.machines).Findings...)...)
 	report.add("ssh-keys", every(func(sm *machine) []Finding { return c.sshKey(ctx, sm) })...)
 	report.add("addresses", c.addresses()...)
 	report.add("hosts", every(func(sm *machine) []Finding { return c.host(ctx, sm) })...)

@@ -48,8 +48,13 @@ func Sample() (Model, error) {
 	model.SetNamespace("")
 	// Every released CRD serves this version, and users' kustomize patches may select it.
 	model.SetAPIVersion(v1alpha1.GroupVersion.String())
-	// The released default. Unlike the sample's entries, it also works with controllers before 1.6.0.
-	return model, model.Set(map[string]any{"killIfCommands": []any{"idea", "steam"}})
+	return model, model.Set(map[string]any{
+		// The released default. Unlike the sample's entries, it also works with controllers before 1.6.0.
+		"killIfCommands": []any{"idea", "steam"},
+		// Users' patches may add fields that only this version has, such as preStartCommands.
+		"bootstrapSpec.apiVersion":      "bootstrap.cluster.x-k8s.io/v1beta1",
+		"infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1",
+	})
 }
 
 // Parse returns the first ScheduledMachine of a manifest, which may be a List, and UTF-16 as PowerShell
@@ -165,6 +170,20 @@ func (m Model) Discover(ctx context.Context, c client.Client, namespace string) 
 		return fmt.Errorf("namespace %s has no Cluster; select the child cluster's namespace with -n", namespace)
 	}
 	return fmt.Errorf("namespace %s has the Clusters %s; choose one with --cluster-name", namespace, strings.Join(names, ", "))
+}
+
+// ClusterVersion returns the release of k0s that the control plane of a Cluster specifies, or "" if that
+// cannot be read.
+func ClusterVersion(ctx context.Context, c client.Client, key client.ObjectKey) string {
+	version, err := capi.Discover(c.RESTMapper())
+	if err != nil {
+		return ""
+	}
+	cluster := capi.EmptyCluster(version)
+	if c.Get(ctx, key, cluster) != nil {
+		return ""
+	}
+	return K0sVersion(controlPlaneVersion(ctx, c, Model{cluster}))
 }
 
 func controlPlaneVersion(ctx context.Context, c client.Client, cluster Model) string {

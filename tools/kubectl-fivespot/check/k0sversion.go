@@ -1,0 +1,71 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"regexp"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
+)
+
+// K0sVersions returns warnings about machines that would not install their cluster's minor version of
+// k0s. It needs only c.Client.
+func (c *Checker) K0sVersions(ctx context.Context, machines []v1alpha1.ScheduledMachine) (report Report) {
+	var found []Finding
+	versions := map[client.ObjectKey]string{}
+	for i := range machines {
+		sm := &machines[i]
+		cluster := client.ObjectKey{Namespace: sm.Namespace, Name: sm.Spec.ClusterName}
+		if _, known := versions[cluster]; !known {
+			versions[cluster] = lend.ClusterVersion(ctx, c.Client, cluster)
+		}
+		found = append(found, about(c.withNamespace(k0sVersion(sm, versions[cluster])), c.name(sm.Namespace, sm.Name))...)
+	}
+	report.add("templates", found...)
+	return report
+}
+
+// k0sVersion only warns, because workers are older than their cluster during an upgrade, and a command in
+// the template may install another k0s.
+func k0sVersion(sm *machine, ofCluster string) []Finding {
+	ofMachine, downloads := downloadedVersion(sm)
+	wanted, given := minorOf(ofCluster), minorOf(ofMachine)
+	next := fmt.Sprintf(`kubectl patch sm NAME%s --type=merge --field-manager=5spot -p '{"spec":{"bootstrapSpec":{"spec":{"version":%q}}}}'`, inNamespace, ofCluster)
+	switch {
+	case !downloads, wanted == "":
+		return nil
+	case ofMachine == "":
+		return warning("no k0s version is set, so each join installs the newest k0s, which may not fit the cluster's "+ofCluster, next)
+	case given != "" && given != wanted:
+		return warning("k0s "+ofMachine+" has another minor version than the cluster's "+ofCluster+", so the host may never join", next)
+	}
+	return nil
+}
+
+// downloadedVersion returns the version that k0smotron asks the download site of k0s for. downloads is
+// false if the host gets k0s from elsewhere, because k0smotron then ignores the version.
+func downloadedVersion(sm *machine) (version string, downloads bool) {
+	var spec struct {
+		Version, DownloadURL string
+		PreInstalledK0s      bool
+	}
+	if sm.Spec.BootstrapSpec.Kind != "K0sWorkerConfig" || json.Unmarshal(sm.Spec.BootstrapSpec.Spec.Raw, &spec) != nil {
+		return "", false
+	}
+	version = cmp.Or(spec.Version, cmp.Or(sm.Spec.MachineTemplate, &v1alpha1.MachineTemplate{}).Version)
+	return lend.K0sVersion(version), !spec.PreInstalledK0s && (spec.DownloadURL == "" || spec.DownloadURL == "https://get.k0s.sh")
+}
+
+// minorOf returns v1.36 for v1.36.3+k0s.2. It returns "" for any text that is not a version, which
+// therefore never reaches a suggested command.
+func minorOf(version string) string {
+	if found := regexp.MustCompile(`^(v\d+\.\d+)[\w.+-]{0,40}$`).FindStringSubmatch(version); found != nil {
+		return found[1]
+	}
+	return ""
+}
