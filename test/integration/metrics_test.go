@@ -145,3 +145,23 @@ func hasValues(prometheus, query string) bool {
 	body := process.Get("http://" + prometheus + "/api/v1/query?query=" + url.QueryEscape(query))
 	return strings.Contains(body, `"value":[`) && !strings.Contains(body, `"NaN"`)
 }
+
+func TestDashboard_ShowsValuesAsTheyAre(t *testing.T) {
+	var dashboard struct {
+		Panels []struct {
+			Title, Type string
+			FieldConfig struct{ Defaults map[string]any }
+		}
+	}
+	require.NoError(t, json.Unmarshal(readFile(t, "../..", "deploy", "monitoring", "dashboard.json"), &dashboard))
+	require.NotEmpty(t, dashboard.Panels)
+	for _, panel := range dashboard.Panels {
+		settings := panel.FieldConfig.Defaults
+		if settings["decimals"] == 0.0 {
+			require.NotEqual(t, "short", settings["unit"], "%s: Grafana would show 1,499 as 1 K", panel.Title)
+		}
+		if panel.Type == "bargauge" {
+			require.EqualValues(t, 0, settings["min"], "%s: Grafana would draw the smallest value as an empty bar", panel.Title)
+		}
+	}
+}
