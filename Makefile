@@ -22,7 +22,13 @@ prerequisites:
 	@hack/prerequisites.sh
 build-agent build-controller build-plugin image-agent image-controller push trial: prerequisites
 check-release release release-manifests verify-release readme controlplane controlplane-node: prerequisites
-test-unit test-demo test-settings month fuzz bats lint generate verify: prerequisites
+tmpdir month lint generate verify: prerequisites
+
+# The demo and the tests run programs from the directory for temporary files.
+.PHONY: tmpdir
+tmpdir:
+	@hack/tmpdir.sh
+test-unit test-demo fuzz bats: tmpdir
 
 .PHONY: build
 build: build-agent build-controller build-plugin ## Build the agent, the controller and the kubectl plugin, static, into bin/
@@ -90,7 +96,7 @@ verify-release: ## Check signature, checksums and images of bin/release, and tha
 
 # After Ctrl-C, `go run` fails even if its program succeeds. The demo builds the agent.
 .PHONY: demo
-demo: controlplane ## Lend a machine to a cluster, start `java` on it, and measure the removal
+demo: tmpdir controlplane ## Lend a machine to a cluster, start `java` on it, and measure the removal
 	hack/quick.sh go build -ldflags='-s -w' -o bin/demo ./demo
 	@exec hack/quick.sh env -u GOGC bin/demo
 
@@ -117,17 +123,17 @@ test-unit: ## Run the tests that need neither root nor a control plane; Go cache
 
 # Without root, the tests that lack one of these programs are skipped.
 .PHONY: test
-test: controlplane ## Run the unit tests, scenarios, bats, and the main paths with a real control plane; the last line is the total
+test: tmpdir controlplane ## Run the unit tests, scenarios, bats, and the main paths with a real control plane; the last line is the total
 	@hack/need.sh jq dash busybox dbus-daemon python3 systemd-analyze:systemd ip:iproute2 nft:nftables iptables ipset shellcheck sysctl:procps || true
 	@hack/quick.sh hack/test.sh quick
 
 .PHONY: test-slow
-test-slow: controlplane$(node) ## Run the tests that `make test` leaves out: real nodes, upgrades, Helm; needs root
+test-slow: tmpdir controlplane$(node) ## Run the tests that `make test` leaves out: real nodes, upgrades, Helm; needs root
 	@hack/need.sh ip:iproute2 sysctl:procps || true
 	@hack/quick.sh hack/test.sh slow
 
 .PHONY: test-race
-test-race: controlplane ## Run the tests of the agent and the controller, and the scenarios, with the race detector; needs gcc
+test-race: tmpdir controlplane ## Run the tests of the agent and the controller, and the scenarios, with the race detector; needs gcc
 	@hack/need.sh gcc
 	@hack/need.sh dbus-daemon python3 ip:iproute2 sysctl:procps || true
 	@hack/quick.sh hack/test.sh race
@@ -137,7 +143,7 @@ test-demo: ## Run the demo with the agent and with the shell tool
 	@hack/test-demo.sh
 
 .PHONY: test-settings
-test-settings: ## Run a few tests in imitations of Ubuntu and of a container; needs root
+test-settings: tmpdir controlplane ## Run a few tests in imitations of Ubuntu, of a container and of a computer with only cgroup v2; needs root
 	@hack/quick.sh hack/test-settings.sh
 
 .PHONY: month
@@ -145,19 +151,19 @@ month: ## Simulate four weeks of lent workstations, into docs/benchmarks/month.m
 	go run ./test/bench/month -out docs/benchmarks/month.md
 
 .PHONY: bench-agent
-bench-agent: controlplane ## Measure the agent and similar programs, into docs/benchmarks/agent.md; fails when a budget is missed (root, an idle machine)
+bench-agent: tmpdir controlplane ## Measure the agent and similar programs, into docs/benchmarks/agent.md; fails when a budget is missed (root, an idle machine)
 	@hack/need.sh forkstat extrace pgrep:procps
 	go run ./test/bench/agent
 
 .PHONY: bench-controller
-bench-controller: controlplane ## Measure the controller and similar programs, into docs/benchmarks/controller.md; fails when a budget is missed (an idle machine; root before Linux 6.6)
+bench-controller: tmpdir controlplane ## Measure the controller and similar programs, into docs/benchmarks/controller.md; fails when a budget is missed (an idle machine; root before Linux 6.6)
 	go run ./test/bench/controller
 
 # bench-node and test-node use the real programs in K0S and K0SMOTRON, if set. RUN selects by name,
 # for example Guard or Node/reclaim.
 RUN ?= .
 .PHONY: bench-node
-bench-node: controlplane-node ## Measure reclaims with a real kubelet, the owner's build and a shutdown, into docs/benchmarks/node.md; fails when a budget is missed (root, an idle machine)
+bench-node: tmpdir controlplane-node ## Measure reclaims with a real kubelet, the owner's build and a shutdown, into docs/benchmarks/node.md; fails when a budget is missed (root, an idle machine)
 	go test -run=NONE -bench='$(RUN)' -benchtime=1x -v ./test/e2e
 
 .PHONY: bench
@@ -169,11 +175,11 @@ fuzz: ## Run each fuzz test for a minute (FUZZTIME)
 	@hack/quick.sh hack/fuzz.sh
 
 .PHONY: test-node
-test-node: controlplane-node ## Test real nodes (systemd, containerd, kubelet) one at a time, and print their times; needs root
+test-node: tmpdir controlplane-node ## Test real nodes (systemd, containerd, kubelet) one at a time, and print their times; needs root
 	SLOW_TESTS=1 hack/quick.sh go test -count=1 -timeout=90m -parallel=1 -run='$(RUN)' -v ./test/e2e
 
 .PHONY: test-topology
-test-topology: controlplane-node ## Follow the manual with a hosted control plane, from the tutorial to the removal; needs root, K0S, K0SMOTRON and PROGRAMS
+test-topology: tmpdir controlplane-node ## Follow the manual with a hosted control plane, from the tutorial to the removal; needs root, K0S, K0SMOTRON and PROGRAMS
 	go test -tags=topology -count=1 -timeout=90m -v ./test/topology
 
 .PHONY: bats

@@ -7,7 +7,7 @@ setup() {
   mkdir -p "$BATS_TEST_TMPDIR/"{bin,'two words'}
   cd "$BATS_TEST_TMPDIR/two words" || return
   cp -r "$ROOT"/{Makefile,go.mod,hack,bats} .
-  for name in awk bash cut dirname env flock id make mkdir mktemp pgrep realpath rm sed true; do
+  for name in awk bash chmod cut dirname env flock id make mkdir mktemp pgrep realpath rm sed true; do
     ln -s "$(type -P "$name")" "$BATS_TEST_TMPDIR/bin/$name"
   done
 }
@@ -35,6 +35,44 @@ bare() { PATH=$BATS_TEST_TMPDIR/bin "$@"; }
   stub go ''
   run -2 bare make bats
   [[ $output == *'missing: bats; install the package bats'* ]]
+}
+
+@test "the demo and the tests stop at once if programs cannot run in TMPDIR" {
+  namespace mount -t tmpfs none "$BATS_TEST_TMPDIR/two words" || cannot "needs root or unprivileged user namespaces"
+  stub go ''
+  mkdir noexec
+  noexec() { TMPDIR=$PWD/noexec namespace bash -c 'mount -t tmpfs -o noexec none "$TMPDIR" && make --silent "$1"' - "$1"; }
+  for target in demo test test-unit test-slow bats; do
+    run -2 noexec "$target"
+    [[ ${lines[0]} == 'cannot run programs in '*'set TMPDIR'* ]]
+  done
+  run -0 noexec build
+}
+
+@test "promtool comes from its own package, or else from that of prometheus" {
+  stub apt-get 'touch "${*: -1}_1.deb"'
+  stub dpkg 'install -D "$0" "$3/usr/bin/promtool"'
+  for name in install mv touch; do ln -sf "$(type -P "$name")" "$BATS_TEST_TMPDIR/bin/$name"; done
+  stub apt-cache 'echo "Filename: promtool_1.deb"'
+  run -0 bare hack/unpack.sh promtool prometheus
+  [[ $(calls apt-get) == *'download promtool ' ]]
+  rm -r "$XDG_CACHE_HOME"
+  stub apt-cache 'exit 100'
+  run -0 bare hack/unpack.sh promtool prometheus
+  [[ $(calls apt-get) == *'download prometheus ' ]]
+}
+
+@test "a release names the day of its vulnerability database, and warns after 90 days" {
+  mkdir -p tools/release
+  touch tools/release/go.mod
+  for name in git jq; do stub "$name" 'echo 0'; done
+  stub go 'exit 1'
+  for days in 89 92; do
+    sed -i -E "s/^(vulndb=.*-)[0-9]{8}/\1$(date --utc --date="$days days ago" +%Y%m%d)/" hack/release.sh
+    run -1 hack/release.sh --check
+    [[ $output == *"vulnerability database is from $(date --utc --date="$days days ago" +%F)"* ]]
+    if ((days > 90)); then [[ $output == *warning:* ]]; else [[ $output != *warning:* ]]; fi
+  done
 }
 
 @test "a path with a space reaches go as one argument" {

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 hack/need.sh jq
-PATH=$PATH:$(hack/unpack.sh prometheus promtool)
+PATH=$PATH:$(hack/unpack.sh promtool prometheus) # a package of its own since Debian 13
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -33,7 +33,7 @@ hack/need.sh jq
 toolchain=$(sed -n 's/^toolchain //p' tools/release/go.mod)
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
-# The database of govulncheck, as a Go module.
+# The database of govulncheck, as a Go module. docs/guides/install.md explains how to move this pin.
 vulndb=golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018
 
 work=$(mktemp -d)
@@ -59,6 +59,16 @@ sbom() {
     jq --arg date "$date" '.metadata.timestamp = $date | del(.metadata.tools[].hashes) |
       .metadata.component.licenses = [{license: {id: "Apache-2.0"}}]' >"$out/$2.cdx.json" ||
     die "no SBOM for $1: $(cat "$work/sbom.log")"
+}
+
+# report_database prints the day of the vulnerability database, which is part of its module's version.
+report_database() {
+  local timestamp=${vulndb#*-} day age
+  day=$(date --utc --date="${timestamp:0:8}" +%F)
+  age=$((($(date +%s) - $(date --utc --date="$day" +%s)) / 86400))
+  step "the vulnerability database is from $day"
+  ((age <= 90)) || echo "release: warning: the vulnerability database is $age days old, so the scan misses later findings;" \
+    "see docs/guides/install.md#update-the-vulnerability-database" >&2
 }
 
 # vex BINARY... creates an OpenVEX document from the findings of govulncheck and the statements in
@@ -135,6 +145,7 @@ assemble() {
   [[ -n ${UNSIGNED:-} ]] || sign
 }
 
+report_database
 native=$(go env GOHOSTARCH)
 bin=$work/bin out=$work/check
 assemble "$native" "linux-$native"

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Runs a few tests that depend on the system in imitations of two other systems. It needs root. The
+# Runs a few tests that depend on the system in imitations of three other systems. It needs root. The
 # last line is the total, in which each imitation counts as one test.
 #
 #   ubuntu      sleep is a multi-call binary (BusyBox in place of uutils); an ordinary user; umask 002
 #   container   root with Docker's capabilities, in PID and network namespaces; a read-only cgroup v2
+#   cgroup2     root, and only cgroup v2 in /sys/fs/cgroup; without controllers if cgroup v1 has them
 #
-# Both run in a chroot, in which the kernel refuses to create user namespaces.
+# The first two run in a chroot, in which the kernel refuses to create user namespaces.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -21,6 +22,8 @@ run_tests() {
 enter() {
   local root=$PWD/root rights
   mount --rbind / "$root"
+  mount --bind "$PWD" "$root$PWD" # /tmp may be mounted with noexec
+  mount -o remount,bind,exec "$root$PWD"
   if [[ $1 == ubuntu ]]; then
     # If sleep is a symbolic link, it points to a multi-call binary already.
     [[ -L /bin/sleep ]] || mount --bind "$(command -v busybox)" "$root$(realpath /bin/sleep)"
@@ -36,6 +39,15 @@ enter() {
   fi
   # Without CI, a test that the setting cannot run is skipped.
   chroot "$root" setpriv "${rights[@]}" env -i PATH=/usr/local/bin:/usr/bin:/bin IDLER="$PWD/idler" "$PWD/hack/test-settings.sh" run_tests
+}
+
+# with_cgroup2 runs the tests that create or mount cgroups, except those that need a kubelet. It must be
+# called in a new mount namespace.
+with_cgroup2() {
+  [[ -e /sys/fs/cgroup/cgroup.controllers ]] || mount -t cgroup2 none /sys/fs/cgroup
+  export SLOW_TESTS=1 CI=true
+  go test -count=1 -vet=off -run='^TestAgent$/^unit$' ./test/integration/agent
+  go test -count=1 -vet=off ./test/framework/systemdnode
 }
 
 # prepare DIRECTORY provides the tests to a user who can read neither the clone nor Go's caches.
@@ -54,20 +66,22 @@ main() {
     echo 'the imitations need root with the right to create namespaces' >&2
     exit 1
   fi
-  hack/need.sh bats busybox
+  hack/need.sh bats busybox systemd-nspawn:systemd-container debootstrap
   work=$(mktemp -d -p /tmp)
   trap 'rm -rf --one-file-system "$work"' EXIT
   prepare "$work"
   for setting in ubuntu container; do
     echo "Imitation: $setting"
-    "${isolated[@]}" "$work/hack/test-settings.sh" enter "$setting" || failed=$((failed + 1))
+    "${isolated[@]}" bash "$work/hack/test-settings.sh" enter "$setting" || failed=$((failed + 1))
   done
-  echo "$((2 - failed)) passed, $failed failed, 0 skipped"
+  echo "Imitation: cgroup2"
+  unshare --mount hack/test-settings.sh with_cgroup2 || failed=$((failed + 1))
+  echo "$((3 - failed)) passed, $failed failed, 0 skipped"
   ((failed == 0))
 }
 
 case ${1-} in
   enter) enter "$2" ;;
-  run_tests) run_tests ;;
+  run_tests | with_cgroup2) "$1" ;;
   *) main ;;
 esac

@@ -120,7 +120,7 @@ summarize() {
   cut -f 3 | sed "s/^$slow_mark//" | sort | uniq -c | awk -v heading="$1" 'NR == 1 { print "\n" heading } 1'
 }
 
-PATH=$PATH:$(hack/unpack.sh prometheus promtool || echo /usr/bin) # without it, a test is skipped
+PATH=$PATH:$(hack/unpack.sh prometheus || echo /usr/bin) # without it, a test is skipped
 case ${1-} in
   quick) if (($# > 1)); then quick "${@:2}"; else quick_with_bats; fi ;;
   slow) slow "${@:2}" ;;

@@ -42,7 +42,8 @@ furnish_run() {
 }
 
 inside() {
-  mount -t cgroup2 cgroup2 /sys/fs/cgroup
+  # A file system cannot be mounted directly on itself.
+  [[ -e /sys/fs/cgroup/cgroup.controllers ]] || mount -t cgroup2 cgroup2 /sys/fs/cgroup
   furnish_run
   mount --bind "$dir/bin" /usr/local/bin
   mount --bind "$dir/etc" /run/5spot
