@@ -22,8 +22,8 @@ run_tests() {
 enter() {
   local root=$PWD/root rights
   mount --rbind / "$root"
-  mount --bind "$PWD" "$root$PWD" # /tmp may be mounted with noexec
-  mount -o remount,bind,exec "$root$PWD"
+  mount --bind "$root/tmp" "$root/tmp"
+  mount -o remount,bind,exec "$root/tmp" # it may be mounted with noexec
   if [[ $1 == ubuntu ]]; then
     # If sleep is a symbolic link, it points to a multi-call binary already.
     [[ -L /bin/sleep ]] || mount --bind "$(command -v busybox)" "$root$(realpath /bin/sleep)"
