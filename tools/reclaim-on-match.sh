@@ -45,7 +45,7 @@ Examples
   # In a clone: list all running programs that would reclaim this computer
   tools/reclaim-on-match.sh --once --dry-run --config deploy/node-agent/reclaim.toml
 
-  # The same for another computer, without copying the script
+  # The same for another computer, which has a reclaim.toml but not the script
   ssh ws-1 bash -s -- --once --dry-run --config reclaim.toml <tools/reclaim-on-match.sh
 
   # On a lent workstation: watch, and reclaim it when a listed program starts

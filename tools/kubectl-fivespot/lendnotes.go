@@ -161,8 +161,8 @@ func (o *lendOptions) defaultListNotes(machines []*lend.Machine) []string {
 		return nil
 	}
 	return []string{"Note: without --programs, killIfCommands is [idea, steam], so commands such as `less ideas.md` also reclaim the machine. " +
-		"For JetBrains IDEs and Steam games only, use --programs 'comm:idea,comm:fsnotifier,com.intellij.idea.Main,/reaper SteamLaunch'; " +
-		"for an existing machine, edit spec.killIfCommands."}
+		"For IntelliJ IDEA and Steam games, use --programs 'comm:idea,comm:fsnotifier,com.intellij.idea.Main,/reaper SteamLaunch', " +
+		"or edit the field of an existing machine. docs/reference/matching.md has more entries."}
 }
 
 // keptNotes points out that --for has opened machines to which the other flags did not apply.
