@@ -112,14 +112,14 @@ only() {
   start "$OWN"
   stub k0s 'echo "7 uid-1 "'
   only env bash tr mktemp rm pgrep
-  K0S_DIRECTORY=$BATS_TEST_TMPDIR/bin PATH=$ONLY run -0 "$TOOL" --once "--config=$CONFIG" --node-name=ws-1 "--kubeconfig=$CONFIG"
+  LOCAL_BIN=$BATS_TEST_TMPDIR/bin PATH=$ONLY run -0 "$TOOL" --once "--config=$CONFIG" --node-name=ws-1 "--kubeconfig=$CONFIG"
   [[ $(calls k0s) == *' annotate node ws-1 '*reclaim-requested=true* ]]
 }
 
 @test "the script runs without being a file" {
   local way ways=(
     'bash -s -- "$@" <"$TOOL"' 'cat "$TOOL" | bash -s -- "$@"' 'cat "$TOOL" | bash /dev/stdin "$@"' 'bash <(cat "$TOOL") "$@"'
-    'bash -c "$(<"$TOOL")" -- "$@"' 'bash -c "$(<"$TOOL")" "$@"' 'eval "$(<"$TOOL")"'
+    'bash -c "$(<"$TOOL")" -- "$@"' 'bash -c "$(<"$TOOL")" "$@"' 'eval "$(<"$TOOL")"' 'PATH=$PATH:${TOOL%/*} bash "${TOOL##*/}" "$@"'
   )
   idler
   own idea
@@ -135,22 +135,34 @@ only() {
   done
 }
 
-@test "the request is written after the SSH session has ended" {
-  idler
-  own idea
-  config "match_commands = ['$OWN']"
-  start "$OWN"
+# after_hang_up scans once, and sets status. The log loses its reader before the scan.
+after_hang_up() {
   stub kubectl 'echo "7 uid-1 "'
   mkfifo "$BATS_TEST_TMPDIR/session"
-  # The log goes to a pipe without a reader from its second line on, which is that of the match.
   stub pgrep "[[ \$1 == --version ]] || while [[ ! -e '$BATS_TEST_TMPDIR/ended' ]]; do sleep 0.1; done; exec '$(type -P pgrep)' \"\$@\""
   bash -s -- --once "--config=$CONFIG" --node-name=ws-1 "--kubeconfig=$CONFIG" <"$TOOL" 2>"$BATS_TEST_TMPDIR/session" 3>&- &
   WATCHER=$!
   PIDS+=("$WATCHER")
   read -r _ <"$BATS_TEST_TMPDIR/session"
   touch "$BATS_TEST_TMPDIR/ended"
-  wait "$WATCHER"
+  status=0
+  wait "$WATCHER" || status=$?
+}
+
+@test "the request is written after the SSH session has ended" {
+  idler
+  own idea
+  config "match_commands = ['$OWN']"
+  start "$OWN"
+  after_hang_up
+  [ "$status" -eq 0 ]
   [[ $(calls kubectl) == *' annotate node ws-1 '*reclaim-requested=true* ]]
+}
+
+@test "without a match, nothing is written after the SSH session has ended" {
+  after_hang_up
+  [ "$status" -eq 1 ]
+  [ -z "$(calls kubectl)" ]
 }
 
 @test "a value may follow its flag after an equals sign" {
@@ -217,6 +229,9 @@ ended_by() {
   wait "$WATCHER" || status=$?
 }
 
+# blocked reports whether the tool sleeps. After a fork, it has recorded the child's PID by then.
+blocked() { [[ $(<"/proc/$WATCHER/stat") == *') S '* ]]; }
+
 childless() { ! pgrep --parent "$WATCHER"; }
 
 while_pausing() {
@@ -240,6 +255,7 @@ while_pausing() {
     rm -f "$BATS_TEST_TMPDIR/bin/pgrep.pid"
     background --config "$CONFIG" --dry-run
     eventually test -s "$BATS_TEST_TMPDIR/bin/pgrep.pid"
+    eventually blocked
   }
   ended_by TERM while_hanging
   [ "$status" -eq 143 ]
@@ -258,6 +274,7 @@ while_pausing() {
     rm -f "$BATS_TEST_TMPDIR/bin/kubectl.pid"
     TMPDIR=$BATS_TEST_TMPDIR/tmp background --config "$CONFIG" --node-name ws-1 --kubeconfig "$BATS_TEST_TMPDIR/kubeconfig"
     eventually test -s "$BATS_TEST_TMPDIR/bin/kubectl.pid"
+    eventually blocked
   }
   ended_by TERM while_writing
   [ "$status" -eq 143 ]

@@ -47,11 +47,11 @@ idler() {
 own() { OWN=$1-$$; }
 
 # patient sets TOOL to a copy that waits two minutes for a scan, so that a busy machine does not change
-# the result. Tests of that timeout use IMPATIENT. The copy does not find this machine's k0s.
+# the result. Tests of that timeout use IMPATIENT. The copy does not search /usr/local/bin.
 patient() {
   IMPATIENT=$TOOL TOOL=$BATS_FILE_TMPDIR/$BATS_TEST_NUMBER/${TOOL##*/}
   install -D <(sed -e 's/^readonly STALL_SECONDS=[0-9]*/readonly STALL_SECONDS=120/' \
-    -e 's#^readonly K0S_DIRECTORY=/usr/local/bin$#readonly K0S_DIRECTORY=${K0S_DIRECTORY:-/nonexistent}#' "$IMPATIENT") "$TOOL"
+    -e 's#^readonly LOCAL_BIN=/usr/local/bin$#readonly LOCAL_BIN=${LOCAL_BIN:-/nonexistent}#' "$IMPATIENT") "$TOOL"
 }
 
 # public copies the tool and the configuration to a world-readable directory, and sets PUBLIC.

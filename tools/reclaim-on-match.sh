@@ -18,7 +18,7 @@ readonly REASON_BYTES=256
 readonly REFUSALS=5
 readonly PATTERN_BYTES=64 # length of a substring that pgrep searches for; the rest is compared afterwards
 readonly RENEW_MS=45000   # the controller accepts a state for two minutes
-readonly K0S_DIRECTORY=/usr/local/bin
+readonly LOCAL_BIN=/usr/local/bin
 # Components of the node. Their arguments contain labels and names of pods.
 readonly MACHINERY='^(k0s|kubelet|containerd|containerd-shim|crio|conmon|runc|crun|5spot-reclaim-a|runc:\[.*)$'
 # A script that was started by env has one of these command names.
@@ -108,7 +108,8 @@ log() {
   log_at "$at" "$*"
 }
 
-log_at() { printf '%s %s\n' "$@" >&2; }
+# log_at never fails, so that a log without a reader does not change the result.
+log_at() { printf '%s %s\n' "$@" >&2 || true; }
 
 die() {
   local status=$1
@@ -710,7 +711,7 @@ write_request() {
     pause $((delay / 2 + RANDOM % (delay / 2 + 1)))
     delay=$((delay * 2 < 5000 ? delay * 2 : 5000))
   done
-  log "requested: Node $node_name carries the request" || true # the SSH session may have ended
+  log "requested: Node $node_name carries the request"
 }
 
 show_request() {
@@ -748,6 +749,7 @@ start_reporter() {
     child='' scratch=''
     trap clean_up EXIT
     trap exit HUP TERM
+    trap : PIPE # as in prepare
     make_scratch
     while lives $$; do
       if report_state; then
@@ -838,11 +840,10 @@ check_tools() {
 
 # find_kubectl falls back to the kubectl that is built into k0s, because a worker often has no other.
 find_kubectl() {
+  PATH=$PATH:$LOCAL_BIN # on RHEL, sudo removes it
   if type -P kubectl >/dev/null; then return; fi
-  local k0s
-  # On RHEL, sudo removes /usr/local/bin from PATH.
-  k0s=$(PATH=$PATH:$K0S_DIRECTORY type -P k0s) || die "$CANNOT_WATCH" "kubectl is missing; install it, or add the directory of k0s to PATH"
-  KUBECTL=("$k0s" kubectl)
+  type -P k0s >/dev/null || die "$CANNOT_WATCH" "kubectl is missing; install it, or add the directory of k0s to PATH"
+  KUBECTL=(k0s kubectl)
 }
 
 # check_view fails if other processes are hidden, by hidepid or a PID namespace. Otherwise nothing
@@ -891,14 +892,18 @@ main() {
   log "armed: ${#COMMANDS[@]} command names, ${#SUBSTRINGS[@]} argument substrings, every $INTERVAL_MS ms"
   ((${#COMMANDS[@]} + ${#SUBSTRINGS[@]})) || log "both lists are empty: nothing can match"
   if ! wait_for_match; then log "nothing matched" && exit "$NOTHING_MATCHED"; fi
-  if [[ -n $dry_run ]]; then show_request && exit; fi
+  if [[ -n $dry_run ]]; then
+    show_request
+    exit
+  fi
   stop_reporter # its write would conflict with the request
   make_scratch
   write_request
 }
 
-# The tests source this file as a library. With bash -s and bash -c, BASH_SOURCE is not set.
-if [[ ${BASH_SOURCE[0]:-$0} == "$0" ]]; then
+# The tests source this file as a library. With bash -s and bash -c, BASH_SOURCE is not set, and if
+# bash has found the file on PATH, $0 lacks the directory.
+if [[ /${BASH_SOURCE[0]:-$0} == */"$0" ]]; then
   # bash -c takes its first argument for the script's name. A lost --dry-run would reclaim the machine.
   [[ $0 != --?* && $0 != -h ]] || set -- "$0" "$@"
   main "$@"
