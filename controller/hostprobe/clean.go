@@ -48,7 +48,8 @@ func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (rea
 			"switch it on, or correct its address in spec.infrastructureSpec", address)
 	case h.Kubelet != nil && port == sshPort && h.Kubelet(ctx, net.JoinHostPort(host, kubeletPort)):
 		return v1alpha1.ReasonKubeletRuns, fmt.Sprintf("A kubelet still runs on host %s after its clean-up: "+
-			"if that lasts for minutes, check k0smotron's log for SSH errors. As a last resort, run sudo /usr/local/bin/k0s stop and sudo /usr/local/bin/k0s reset on the host; "+
+			"if that lasts for minutes, check k0smotron's log for SSH errors. "+
+			"As a last resort, run sudo /usr/local/bin/k0s stop and sudo /usr/local/bin/k0s reset on the host (adjust the path if you set k0sInstallDir); "+
 			"ask its owner first, because the reset can delete network namespaces and users such as etcd", host)
 	}
 	return "", ""

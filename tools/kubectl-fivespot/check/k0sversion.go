@@ -1,12 +1,14 @@
 package check
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"regexp"
 
+	"k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -35,7 +37,7 @@ func (c *Checker) K0sVersions(ctx context.Context, machines []v1alpha1.Scheduled
 func k0sVersion(sm *machine, ofCluster string) []Finding {
 	ofMachine, downloads := downloadedVersion(sm)
 	wanted, given := minorOf(ofCluster), minorOf(ofMachine)
-	next := fmt.Sprintf(`kubectl patch sm NAME%s --type=merge --field-manager=5spot -p '{"spec":{"bootstrapSpec":{"spec":{"version":%q}}}}'`, inNamespace, ofCluster)
+	next := correctVersion(sm, ofCluster)
 	switch {
 	case !downloads, wanted == "":
 		return nil
@@ -47,9 +49,23 @@ func k0sVersion(sm *machine, ofCluster string) []Finding {
 	return nil
 }
 
+// correctVersion returns the command that gives a machine another k0s. That k0s exits if the template's
+// settings for containerd have the format of the other side of 1.36, so those need an edit, too.
+func correctVersion(sm *machine, wanted string) string {
+	otherFormat := "io.containerd.grpc.v1.cri"
+	if parsed, err := version.ParseGeneric(wanted); err == nil && parsed.LessThan(version.MajorMinor(1, 36)) {
+		otherFormat = "io.containerd.cri.v1."
+	}
+	if bytes.Contains(sm.Spec.BootstrapSpec.Spec.Raw, []byte(otherFormat)) {
+		return "kubectl edit sm NAME" + inNamespace + " --field-manager=5spot # set version: " + wanted +
+			", and change the format of the containerd settings; see docs/guides/offline.md#a-registry-mirror"
+	}
+	return fmt.Sprintf(`kubectl patch sm NAME%s --type=merge --field-manager=5spot -p '{"spec":{"bootstrapSpec":{"spec":{"version":%q}}}}'`, inNamespace, wanted)
+}
+
 // downloadedVersion returns the version that k0smotron asks the download site of k0s for. downloads is
 // false if the host gets k0s from elsewhere, because k0smotron then ignores the version.
-func downloadedVersion(sm *machine) (version string, downloads bool) {
+func downloadedVersion(sm *machine) (release string, downloads bool) {
 	var spec struct {
 		Version, DownloadURL string
 		PreInstalledK0s      bool
@@ -57,14 +73,14 @@ func downloadedVersion(sm *machine) (version string, downloads bool) {
 	if sm.Spec.BootstrapSpec.Kind != "K0sWorkerConfig" || json.Unmarshal(sm.Spec.BootstrapSpec.Spec.Raw, &spec) != nil {
 		return "", false
 	}
-	version = cmp.Or(spec.Version, cmp.Or(sm.Spec.MachineTemplate, &v1alpha1.MachineTemplate{}).Version)
-	return lend.K0sVersion(version), !spec.PreInstalledK0s && (spec.DownloadURL == "" || spec.DownloadURL == "https://get.k0s.sh")
+	release = cmp.Or(spec.Version, cmp.Or(sm.Spec.MachineTemplate, &v1alpha1.MachineTemplate{}).Version)
+	return lend.K0sVersion(release), !spec.PreInstalledK0s && (spec.DownloadURL == "" || spec.DownloadURL == "https://get.k0s.sh")
 }
 
 // minorOf returns v1.36 for v1.36.3+k0s.2. It returns "" for any text that is not a version, which
 // therefore never reaches a suggested command.
-func minorOf(version string) string {
-	if found := regexp.MustCompile(`^(v\d+\.\d+)[\w.+-]{0,40}$`).FindStringSubmatch(version); found != nil {
+func minorOf(release string) string {
+	if found := regexp.MustCompile(`^(v\d+\.\d+)[\w.+-]{0,40}$`).FindStringSubmatch(release); found != nil {
 		return found[1]
 	}
 	return ""

@@ -44,3 +44,15 @@ func TestK0sVersion(t *testing.T) {
 		require.Empty(t, k0sVersion(sm, tt.ofCluster), name)
 	}
 }
+
+func TestCorrectVersion_AsksForAnEditIfTheFormatOfAMirrorChanges(t *testing.T) {
+	const older, newer = "io.containerd.grpc.v1.cri", "io.containerd.cri.v1.images"
+	for _, tt := range []struct{ plugin, wanted, command string }{
+		{older, "v1.36.0+k0s.0", "edit"}, {older, "v1.35.2+k0s.0", "patch"}, {newer, "v1.37.0+k0s.0", "patch"}, {newer, "v1.35.2+k0s.0", "edit"},
+	} {
+		sm := &machine{}
+		sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"files":[{"content":"[plugins.'` + tt.plugin + `'.registry]"}]}`)
+		require.Contains(t, correctVersion(sm, tt.wanted), "kubectl "+tt.command+" sm NAME", tt)
+		require.Contains(t, correctVersion(sm, tt.wanted), tt.wanted, tt)
+	}
+}
