@@ -39,6 +39,7 @@ func testUnit(t *testing.T, cp *controlplane.ControlPlane, binary string) {
 	t.Log("The watchdog restarts an agent that hangs")
 	before, _ := strconv.Atoi(m.show("MainPID"))
 	require.Positive(t, before)
+	m.avoidUserNamespace(before)
 	require.NoError(t, syscall.Kill(before, syscall.SIGSTOP))
 	w, err := workstation.New(cp, "unit", m.path("etc"))
 	require.NoError(t, err)
@@ -85,6 +86,25 @@ StandardError=append:/run/5spot/log
 	t.Cleanup(m.stop)
 	require.Eventually(t, func() bool { _, err := m.systemctl("is-system-running"); return err == nil }, waitTimeout, poll, "systemd does not start: %s", later(m.Log))
 	return m
+}
+
+// avoidUserNamespace keeps the next agent in this user namespace, outside of which it gets no process
+// events. From version 254, systemd in user mode creates one for a unit that has any of these settings.
+// The system's systemd does not. The capabilities and the filters of system calls stay in force.
+func (m *manager) avoidUserNamespace(pid int) {
+	m.t.Helper()
+	own, err := os.Readlink("/proc/self/ns/user")
+	require.NoError(m.t, err)
+	ofAgent, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/user", pid))
+	require.NoError(m.t, err)
+	if ofAgent == own {
+		return
+	}
+	m.t.Log("systemd has put the agent into a user namespace, so the test continues without the unit's mounts")
+	settings := strings.Fields(`[Service] ProtectSystem=no ProtectHome=no PrivateTmp=no PrivateDevices=no ProtectClock=no ProtectControlGroups=no
+		ProtectHostname=no ProtectKernelLogs=no ProtectKernelModules=no ProtectKernelTunables=no NoExecPaths= ExecPaths=`)
+	write(m.t, m.path("units/"+unit+".d/user-namespace.conf"), strings.Join(settings, "\n")+"\n")
+	m.must("daemon-reload")
 }
 
 func (m *manager) path(name string) string { return filepath.Join(m.dir, name) }
