@@ -114,7 +114,7 @@ node := $(if $(filter 0,$(shell id -u)),-node)
 
 .PHONY: controlplane-node
 controlplane-node: ## Provide kubelet, kube-controller-manager and kube-scheduler as well
-	@hack/need.sh systemd-nspawn:systemd-container debootstrap nft:nftables qemu-system-x86_64:qemu-system-x86 debugfs:e2fsprogs
+	@hack/need.sh systemd-nspawn:systemd-container debootstrap busybox nft:nftables qemu-system-x86_64:qemu-system-x86 debugfs:e2fsprogs
 	tools/controlplane/build.sh node
 
 .PHONY: test-unit

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 
+	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 )
 
@@ -30,6 +31,9 @@ type office struct{ router, host string }
 
 func newOffice(t testing.TB) office {
 	t.Helper()
+	if _, err := exec.LookPath("busybox"); err != nil {
+		controlplane.Unavailable(t, "busybox is not installed, which has the DHCP server (Debian package busybox)")
+	}
 	name := fmt.Sprint("5spot-office-", os.Getpid(), "-", t.Name())
 	for _, namespace := range []string{name, name + "-host"} {
 		run(t, "ip", "netns", "add", namespace)
