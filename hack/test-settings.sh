@@ -45,7 +45,7 @@ enter() {
 # called in a new mount namespace.
 with_cgroup2() {
   [[ -e /sys/fs/cgroup/cgroup.controllers ]] || mount -t cgroup2 none /sys/fs/cgroup
-  export SLOW_TESTS=1 CI=true
+  export SLOW_TESTS=1
   go test -count=1 -vet=off -run='^TestAgent$/^unit$' ./test/integration/agent
   go test -count=1 -vet=off ./test/framework/systemdnode
 }
