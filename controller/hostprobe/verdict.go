@@ -24,7 +24,7 @@ type Verdict struct {
 	// Waiting is the message of the condition HostAway. It is empty if the Machine may be created or
 	// deleted, because the host answers or is given up.
 	Waiting string
-	// Address is where the host of a Machine was probed in vain, as host:port.
+	// Address is the host:port at which an existing Machine's host does not answer, or empty.
 	Address string
 	// Silent reports whether the Node's kubelet does not report either, so that its pods can be
 	// released.
