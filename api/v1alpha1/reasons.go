@@ -43,7 +43,7 @@ const (
 	// ReasonNameTaken: an object with the same name exists that does not belong to this
 	// ScheduledMachine. The controller does not change it.
 	ReasonNameTaken = "NameTaken"
-	// ReasonOtherName: the earlier version in Rust created the Machine of this ScheduledMachine under
+	// ReasonOtherName: the Rust version created the Machine of this ScheduledMachine under
 	// another name. The controller neither changes it nor creates a second one.
 	ReasonOtherName = "OtherName"
 	// ReasonKindNotServed: the management cluster does not serve the kind of spec.bootstrapSpec or

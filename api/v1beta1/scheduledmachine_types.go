@@ -1,5 +1,5 @@
 // Package v1beta1 is the source of the second version of the CustomResourceDefinition, which the
-// earlier version in Rust uses. Both versions have the same fields, so that objects need no conversion.
+// Rust version uses. Both versions have the same fields, so that objects need no conversion.
 // Go clients use package v1alpha1, which every released definition serves.
 //
 // +groupName=5spot.finos.org

@@ -10,7 +10,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
-// Migrate migrates a Machine, bootstrap or infrastructure object of the earlier version in Rust:
+// Migrate migrates a Machine, bootstrap or infrastructure object of the Rust version:
 // it adds the labels and annotations of a new object. It reports whether the object needed that.
 // The owner reference is no longer a controller reference, because Cluster API adopts only objects
 // without a controller. Otherwise `kubectl delete cluster` would hang.
@@ -32,7 +32,7 @@ func Migrate(object *unstructured.Unstructured, sm *v1alpha1.ScheduledMachine) b
 	return true
 }
 
-// FromRust reports whether the earlier version in Rust created the object for this ScheduledMachine
+// FromRust reports whether the Rust version created the object for this ScheduledMachine
 // and it has not been migrated.
 func FromRust(object *unstructured.Unstructured, sm *v1alpha1.ScheduledMachine) bool {
 	return OwnedBy(object, sm) && slices.ContainsFunc(object.GetOwnerReferences(), func(ref metav1.OwnerReference) bool { return controls(ref, sm) })

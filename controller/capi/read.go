@@ -14,7 +14,7 @@ import (
 
 // OwnedBy reports whether the object belongs to this ScheduledMachine, and not to an earlier one
 // with the same name. The annotation decides or, if there is none, the controller reference that
-// the earlier version in Rust set. Labels and other owner references are ignored, because other
+// the Rust version set. Labels and other owner references are ignored, because other
 // clients set them, too.
 //
 // Annotation and reference hold a UID, which only the API server assigns, so a new ScheduledMachine

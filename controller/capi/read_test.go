@@ -82,7 +82,7 @@ func TestOwnedBy_ComparesUID(t *testing.T) {
 	}
 }
 
-// asInRust gives an object the metadata of the earlier version in Rust: a controller reference, and
+// asInRust gives an object the metadata of the Rust version: a controller reference, and
 // no annotations.
 func asInRust(u *unstructured.Unstructured, uid types.UID) {
 	u.SetAnnotations(nil)

@@ -14,7 +14,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
-// requestPriority is added to spec.priority, which is at most 100, for reconciles that a Node's
+// requestPriority is added to spec.priority, which is at most 255, for reconciles that a Node's
 // request triggers.
 const requestPriority = 1000
 

@@ -13,7 +13,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
-// migrate migrates the objects of the earlier version in Rust. The Machine is migrated last, so
+// migrate migrates the objects of the Rust version. The Machine is migrated last, so
 // that an interrupted migration is repeated. A failure sets the condition NotBroughtOver and blocks
 // no other step: the machine can also be removed without the migration.
 func (r *Reconciler) migrate(ctx context.Context, s *scope) (wait, error) {
@@ -57,7 +57,7 @@ func (r *Reconciler) migrateAll(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// rejectOtherName returns a Fault if the earlier version in Rust created a Machine for this
+// rejectOtherName returns a Fault if the Rust version created a Machine for this
 // ScheduledMachine under another name. A second Machine would join the same host twice. The
 // existing one cannot be managed, because Nodes are assigned to ScheduledMachines by name.
 func (r *Reconciler) rejectOtherName(ctx context.Context, s *scope) error {

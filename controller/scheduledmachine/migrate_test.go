@@ -40,7 +40,7 @@ func (p *patchClient) Patch(_ context.Context, object client.Object, _ client.Pa
 	return nil
 }
 
-// inRust returns a machine with the objects of the earlier version in Rust, and its bootstrap
+// inRust returns a machine with the objects of the Rust version, and its bootstrap
 // object.
 func inRust(t *testing.T) (*scope, *unstructured.Unstructured) {
 	t.Helper()

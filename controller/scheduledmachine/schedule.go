@@ -78,7 +78,7 @@ func (s *scope) setSpecConditions() {
 	}
 	s.setWhileTrue(v1alpha1.ConditionNotActedUpon, s.sm.Spec.Kata != nil, v1alpha1.ReasonKataNotSupported,
 		"spec.kata is ignored: no containerd configuration is written to the host. Deliver it with spec.bootstrapSpec, and remove spec.kata")
-	meta.RemoveStatusCondition(&s.sm.Status.Conditions, "ReferencesValid") // of the earlier version in Rust; it would never change
+	meta.RemoveStatusCondition(&s.sm.Status.Conditions, "ReferencesValid") // of the Rust version; it would never change
 }
 
 // scheduled returns the condition Scheduled.

@@ -28,7 +28,7 @@ spec:
           required: [spec]
           properties:
             status:
-              description: Only the providers of the earlier version in Rust write it. It is not read.
+              description: Only the providers of the Rust version write it. It is not read.
               type: object
               x-kubernetes-preserve-unknown-fields: true
             spec:

@@ -29,7 +29,7 @@ const (
 	reference = "schedule: {apiVersion: " + providers + ", kind: TimeBasedSpotSchedule, name: always}"
 )
 
-// origin is an earlier installation: a released commit of this project, or else the version in Rust.
+// origin is an earlier installation: a released commit of this project, or else the Rust version.
 type origin struct {
 	name, commit, version string
 	// lent and disabled are parts of the specs of two machines.

@@ -72,7 +72,7 @@ func TestTemplate_CorrectedBeforeMachineExists(t *testing.T) {
 	})
 }
 
-// The objects were written for the previous version. Their clusters do not exist.
+// The objects were written for the Rust version. Their clusters do not exist.
 func TestExistingObjects_FollowTheirSchedules(t *testing.T) {
 	for _, file := range []string{"basic.yaml", "weekend-cron.yaml", "tainted.yaml"} {
 		withDesk(t, func(t *testing.T, d hostFixture) {

@@ -1,4 +1,4 @@
-# Written for the previous version: office hours in New York, without killIfCommands.
+# Written for the Rust version: office hours in New York, without killIfCommands.
 apiVersion: 5spot.finos.org/v1alpha1
 kind: ScheduledMachine
 metadata:

@@ -1,4 +1,4 @@
-# Written for the previous version: windows that wrap around midnight, taints and killIfCommands.
+# Written for the Rust version: windows that wrap around midnight, taints and killIfCommands.
 apiVersion: 5spot.finos.org/v1alpha1
 kind: ScheduledMachine
 metadata:

@@ -1,4 +1,4 @@
-# Written for the previous version: cron, the default time zone, and only required fields.
+# Written for the Rust version: cron, the default time zone, and only required fields.
 apiVersion: 5spot.finos.org/v1alpha1
 kind: ScheduledMachine
 metadata:

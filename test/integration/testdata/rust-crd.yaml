@@ -1,4 +1,4 @@
-# The API of the version in Rust: its fields, what it requires and its defaults. A Go template whose
+# The API of the Rust version: its fields, what it requires and its defaults. A Go template whose
 # argument is the version: v1alpha1 for 0.1 and 0.2, v1beta1 from 0.3 on.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
