@@ -32,10 +32,13 @@ func ExplainFailure(namespace, failureMessage string) string {
 	case hostscripts.StatusNoDownload:
 		return "k0s cannot be downloaded: the host cannot reach the download server. " + withoutInternet +
 			". On the host, try: curl -IL https://get.k0s.sh (or the downloadURL)"
+	case 22: // of curl, also in the installer of k0s
+		return "k0s probably cannot be downloaded: a command ended with curl's status 22, which means an HTTP error such as 404. " +
+			"Check that version in spec.bootstrapSpec.spec is a k0s release. Correct downloadURL if it is set. On the host, try: curl -fIL URL"
 	case 23: // of curl
 		return "k0s probably cannot be downloaded: a command ended with curl's status 23, which means that the file could not be written. " +
 			"Make room for k0s, or set k0sInstallDir in spec.bootstrapSpec.spec to a writable directory. On the host, see: df -h /usr/local/bin"
-	case 6, 7, 18, 22, 28, 35, 56, 60: // of curl
+	case 6, 7, 18, 28, 35, 56, 60: // of curl
 		return "k0s probably cannot be downloaded: a command ended with curl's status " + strconv.Itoa(status) +
 			". Correct downloadURL in spec.bootstrapSpec.spec. On the host, try: curl -fIL URL"
 	case 126, 127: // curl | sh succeeds without input, and `k0s install` is next

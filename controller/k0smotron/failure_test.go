@@ -10,7 +10,8 @@ func TestExplainFailure(t *testing.T) {
 	const exited = "failed to run command: ssh session wait: Process exited with status "
 	for message, want := range map[string]string{
 		exited + "80":  "k0s cannot be downloaded",
-		exited + "22":  "Correct downloadURL",
+		exited + "6":   "Correct downloadURL",
+		exited + "22":  "version in spec.bootstrapSpec.spec is a k0s release. Correct downloadURL",
 		exited + "23":  "cannot be downloaded: a command ended with curl's status 23",
 		exited + "127": "k0s is probably missing",
 		exited + "81":  "k0s exits at its start. On the host",
