@@ -55,9 +55,10 @@ spec:
           #   kubectl -n 5spot-system delete pod -l app.kubernetes.io/name=5spot-controller
           args:
             - --log-format=json
-            # Metrics use plain HTTP. No label contains a name or text of a tenant, and
-            # authentication would need two more permissions, for TokenReviews and
-            # SubjectAccessReviews. The NetworkPolicy restricts the clients.
+            # Metrics use plain HTTP, because authentication would need two more permissions, for
+            # TokenReviews and SubjectAccessReviews. The NetworkPolicy restricts the clients. No
+            # label names a machine or a program, but the label "host" of client-go's metrics
+            # contains the host name of each child cluster's API server.
             - --metrics-address=:8080
             - --health-address=:8081
           env:
