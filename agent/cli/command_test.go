@@ -225,7 +225,8 @@ func TestLogger_WritesJournalPriorities(t *testing.T) {
 		log, err := logOptions{format: tt.format}.logger(h.env)
 		require.NoError(t, err)
 		log.Log(t.Context(), tt.level, "hello", "comm", "\xff\n")
-		require.Equal(t, tt.want, h.err.String())
+		// In JSON, Go 1.26 escapes the replacement character, and Go 1.27 does not.
+		require.Equal(t, tt.want, strings.ReplaceAll(h.err.String(), "\ufffd", `\ufffd`))
 	}
 	var out bytes.Buffer
 	log, err := logOptions{format: "text"}.logger(Env{Err: io.Writer(&out), Getenv: func(string) string { return "" }})
