@@ -30,8 +30,13 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
+      fail-fast: false
       matrix:
-        kubernetes: ["1.34", "1.37"]
+        include:
+          - kubernetes: "1.34"
+            go-version: "1.26.x"
+          - kubernetes: "1.37"
+            go-version-file: tools/release/go.mod # its toolchain builds the releases
     env:
       KUBERNETES_VERSION: ${{ matrix.kubernetes }}
     permissions:
@@ -43,7 +48,9 @@ jobs:
           fetch-depth: 0 # the upgrade test builds an earlier commit
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: ${{ matrix.go-version }}
+          go-version-file: ${{ matrix.go-version-file }}
+          check-latest: true # otherwise the runner's cached patch release is used
       # As root, because the tests with a real node need it. With CI set, a skipped test is a failure.
       - run: sudo --preserve-env env "PATH=$PATH" make --keep-going test test-slow test-race test-settings test-demo
 
