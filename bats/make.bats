@@ -90,3 +90,48 @@ bare() { PATH=$BATS_TEST_TMPDIR/bin "$@"; }
   [ "$output" = '2 passed, 0 failed, 0 skipped' ]
   run -1 bats/run.sh absent.bats
 }
+
+@test "an exported CDPATH does not lead a script into another directory" {
+  stub go ''
+  stub bats 'echo "ok 1 found"'
+  mkdir -p ../other/{hack,bats}
+  CDPATH=$BATS_TEST_TMPDIR/other run -0 make --silent prerequisites
+  [ -z "$output" ]
+  CDPATH=$BATS_TEST_TMPDIR/other run -0 --separate-stderr bats/run.sh cli.bats
+  [ "$output" = '1 passed, 0 failed, 0 skipped' ]
+}
+
+@test "every script that changes to its own directory unsets CDPATH first" {
+  cd "$ROOT"
+  run -0 find .ci bats deploy hack test tools -type f '(' -name '*.sh' -o -name run ')' -exec awk '
+    FNR == 1 { safe = 0 }
+    /^unset CDPATH/ { safe = 1 }
+    /cd "\$(\(dirname|here)/ && !safe { print FILENAME }' {} +
+  [ -z "$output" ]
+}
+
+asks_for_a_clone() {
+  stub go ''
+  for target in trial release-manifests release check-release; do
+    run -2 make --silent "$target" VERSION=v1.0.0 REGISTRY=localhost
+    [[ ${lines[0]} == *'needs a git clone'* ]]
+  done
+  run -1 grep -vE '^(env|version) ' <(calls go)
+}
+
+@test "in a source archive, the targets that need a clone say so before they build" {
+  asks_for_a_clone
+}
+
+@test "a source archive inside another repository counts as a clone only once it is committed" {
+  type -P git || cannot "needs git"
+  unset "${!GIT_@}"
+  export GIT_CONFIG_GLOBAL=/dev/null
+  commit() { git -c user.name=test -c user.email=test@example.org commit --allow-empty --message=test; }
+  git init ..
+  commit
+  asks_for_a_clone
+  git add .
+  commit
+  hack/need-clone.sh
+}

@@ -3,6 +3,7 @@
 # on stderr a line for each file and the tests that have not passed. With CI set, a skipped test is a
 # failure, because a prerequisite may be missing. A FILE is relative to the current directory or to bats/.
 set -uo pipefail
+unset CDPATH
 here=$(dirname "${BASH_SOURCE[0]}")
 (($#)) || set -- "$here"/*.bats
 files=()

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs every fuzz target of the module for FUZZTIME (default: one minute).
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
 log=$(mktemp)

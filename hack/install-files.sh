@@ -6,6 +6,7 @@
 #           policies)
 #   IMAGE   image of the controller or the agent, with its digest
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
 role=$1 version=$2 image=$3 out=$4

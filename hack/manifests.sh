@@ -3,6 +3,7 @@
 # of the Kubernetes and Cluster API versions that tools/controlplane pins. The schemas come from the
 # Go modules.
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
 schemas=$(mktemp -d)

@@ -2,6 +2,7 @@
 # Checks the alerts and the dashboard's queries of deploy/monitoring with promtool, and runs their
 # tests. promtool expects only the spec of a PrometheusRule.
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 hack/need.sh jq
 PATH=$PATH:$(hack/unpack.sh promtool prometheus) # a package of its own since Debian 13

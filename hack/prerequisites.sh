@@ -2,6 +2,7 @@
 # prerequisites.sh [PROGRAM:PACKAGE...] fails if Go is missing or older than go.mod requires, or if one
 # of the programs is missing. The make targets call it before they build anything.
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
 wanted=$(sed -n 's/^go //p' go.mod)

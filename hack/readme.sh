@@ -2,6 +2,7 @@
 # Runs the demo once, and writes that run into README.md and docs/timeline.svg: an excerpt of its
 # output, and the picture.
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
 work=$(mktemp -d)

@@ -5,7 +5,9 @@
 #   REGISTRY   registry of the images
 #   IMAGES     directory of the images, whose digests the manifests name (default: bin/image)
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
+hack/need-clone.sh
 
 version=$1 out=$2 images=${IMAGES:-bin/image}
 if [[ ! $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]]; then

@@ -11,7 +11,9 @@
 #                    not kept)
 #   UNSIGNED         not empty: no signature
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
+hack/need-clone.sh
 
 die() {
   echo "release: $*" >&2

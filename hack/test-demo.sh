@@ -2,6 +2,7 @@
 # Runs `make demo` with the agent and with the shell tool. The second run has only a loopback
 # interface, if this user may create a network namespace. The last line is the total.
 set -uo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.." || exit
 
 offline=(unshare --net sh -ec 'ip link set lo up; exec "$@"' sh)

@@ -8,6 +8,7 @@
 #
 # The first two run in a chroot, in which the kernel refuses to create user namespaces.
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
 packages=(agent/process agent/procevents)

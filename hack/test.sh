@@ -6,6 +6,7 @@
 #   slow    the Go tests that call slow.Test (test/framework/slow)
 #   race    the quick Go tests under the race detector; by default of agent, controller and scenarios
 set -uo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.." || exit
 
 work=$(mktemp -d) || exit

@@ -6,7 +6,9 @@
 #   REGISTRY   registry of the images
 #   ARCH       architecture of the nodes (default: that of this computer)
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
+hack/need-clone.sh
 
 die() {
   echo "trial: $*" >&2

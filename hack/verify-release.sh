@@ -7,6 +7,7 @@
 #                       does not prove its origin)
 #   NO_REBUILD          not empty: do not build the commit
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
 die() {

@@ -2,6 +2,7 @@
 # Fails if a generated file or a go.mod is stale. Files are generated in a copy, so that the working
 # tree does not change and uncommitted files are included.
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
 copy=$(mktemp -d)

@@ -17,6 +17,7 @@
 # cache directory by version, so that other clones reuse them. If KUBEBUILDER_ASSETS is set, its
 # binaries are used and nothing is built.
 set -euo pipefail
+unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 binaries=(etcd kube-apiserver kubectl capi-core)
 node_binaries=()
