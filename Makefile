@@ -63,6 +63,8 @@ image-agent: PROGRAM := 5spot-reclaim-agent
 image-agent: ABOUT := -user 0:0 -about 'Installs the 5-Spot reclaim agent on nodes with its label'
 image-controller: PROGRAM := 5spot-controller
 image-controller: ABOUT := -user 65532:65532 -about 'Adds workstations to child clusters on a schedule, and removes them when their owners need them'
+# The controller gets the time zone rules of this computer, or of TZDIR, if they are newer than Go's.
+image-controller: ABOUT += -zoneinfo "$$(realpath -m "$${TZDIR:-/usr/share/zoneinfo}")" -goroot "$$(go env GOROOT)"
 # arm64 is cross-compiled. The builds are reproducible.
 .PHONY: image-agent image-controller
 image-agent image-controller: image-%:

@@ -135,3 +135,43 @@ asks_for_a_clone() {
   commit
   hack/need-clone.sh
 }
+
+@test "only the controller's image gets time zone rules, from TZDIR if it is set" {
+  stub go ''
+  run -0 make image-agent
+  [[ $(calls go) != *-zoneinfo* ]]
+  TZDIR='' run -0 make image-controller
+  [[ $(calls go) == *"-zoneinfo $(realpath -m /usr/share/zoneinfo) -goroot "* ]]
+  TZDIR=rules run -0 make image-controller
+  [[ $(calls go) == *'two\ words/rules -goroot '* ]]
+}
+
+# release_of DIRECTORY writes an unsigned release whose image has the files of the directory.
+release_of() {
+  mkdir -p blobs/sha256 chart release
+  echo '{"manifests": [{"digest": "sha256:index"}]}' >index.json
+  echo '{"manifests": [{"digest": "sha256:manifest"}]}' >blobs/sha256/index
+  echo '{"layers": [{"digest": "sha256:layer"}]}' >blobs/sha256/manifest
+  tar -czf blobs/sha256/layer -C "$1" .
+  tar -cf release/5spot-controller-v1.0.0.oci.tar index.json blobs
+  echo 'digest: sha256:index' >chart/values.yaml
+  tar -czf release/5spot-management.tgz chart
+  echo 'image: localhost/5spot-controller@sha256:index' >release/install-management.yaml
+  (cd ./release && sha256sum 5spot-* install-* >SHA256SUMS)
+}
+
+@test "verify-release builds with the time zone rules of the release, not those of this computer" {
+  type -P jq || cannot "needs jq"
+  stub go ''
+  stub rebuild 'cat "$TZDIR/tzdata.zi" >used; cp -r release "$2"'
+  cp ../bin/rebuild hack/release.sh
+  mkdir -p with/usr/share/zoneinfo without
+  echo released >with/usr/share/zoneinfo/tzdata.zi
+  echo local >tzdata.zi
+  release_of with
+  TZDIR=$PWD run -0 hack/verify-release.sh release
+  [ "$(<used)" = released ]
+  release_of without
+  TZDIR=$PWD run -0 hack/verify-release.sh release
+  [ ! -s used ]
+}

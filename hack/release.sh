@@ -10,6 +10,8 @@
 #   COSIGN_KEY       content of cosign's private key, with COSIGN_PASSWORD (default: a new key that is
 #                    not kept)
 #   UNSIGNED         not empty: no signature
+#   TZDIR            time zone rules for the controller's image, used if they are newer than Go's
+#                    (default: /usr/share/zoneinfo)
 set -euo pipefail
 unset CDPATH
 cd "$(dirname "$0")/.."

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # verify-release.sh [DIRECTORY] checks a release (default: bin/release): its signature, its
 # checksums, that manifests and charts refer to its images, and that a build of the checked-out
-# commit is identical.
+# commit is identical. The commit has no time zone files, so that build takes them from the release,
+# and only the signature vouches for their content.
 #
 #   COSIGN_PUBLIC_KEY   file with the public key that you trust (default: the key in the release, which
 #                       does not prove its origin)
@@ -39,7 +40,17 @@ done
 version=$(ls 5spot-controller-*.oci.tar)
 version=${version#5spot-controller-} version=${version%.oci.tar}
 registry=$(sed -n 's#^ *image: \(.*\)/5spot-controller@.*#\1#p' install-management.yaml)
+
+# follow FILTER reads a document of the controller's image, and prints the blob that it refers to.
+follow() { tar --extract --to-stdout --file="$image" "blobs/$(jq -r "$1.digest" | tr : /)"; }
+image=5spot-controller-$version.oci.tar
+mkdir "$work/image"
+tar --extract --to-stdout --file="$image" index.json | follow '.manifests[0]' | follow '.manifests[0]' | follow '.layers[0]' |
+  tar --extract --gzip --file=- --directory="$work/image" || die "cannot unpack $image"
+zones=$work/image/usr/share/zoneinfo
+[[ ! -d $zones ]] || echo "verify-release: building with the time zone files of the release"
 cd - >/dev/null
-UNSIGNED=yes REGISTRY=$registry hack/release.sh "$version" "$work/again" >"$work/log" 2>&1 || die "building $version again failed: $(tail -n 3 "$work/log")"
+TZDIR=$zones UNSIGNED=yes REGISTRY=$registry hack/release.sh "$version" "$work/again" >"$work/log" 2>&1 ||
+  die "building $version again failed: $(tail -n 3 "$work/log")"
 diff "$release/SHA256SUMS" "$work/again/SHA256SUMS" || die "a build of this commit has other checksums"
 echo "$release is $version of this commit"

@@ -5,8 +5,12 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -23,6 +27,7 @@ type description struct {
 	user, about string
 	created     time.Time
 	binaries    []binary
+	zones       zones
 }
 
 type binary struct{ architecture, path string }
@@ -85,21 +90,46 @@ func (d description) configure(config *v1.ConfigFile, b binary) *v1.ConfigFile {
 			"org.opencontainers.image.licenses":    "Apache-2.0",
 		},
 	}
+	if d.zones.version != "" {
+		config.Config.Labels[zoneLabel] = d.zones.version
+	}
 	return config
 }
 
-// layer returns a layer with the binary as its only file.
+// files returns the content of the layer by path. Directories end with a slash. They are listed so that
+// their mode does not depend on the container runtime.
+func (d description) files(program string, content []byte) map[string][]byte {
+	files := map[string][]byte{program: content}
+	for name, rules := range d.zones.files {
+		name = path.Join(zoneDir, name)
+		files[name] = rules
+		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
+			files[dir+"/"] = nil
+		}
+	}
+	return files
+}
+
+// layer returns a layer with the binary and the zone files, if there are any.
 func (d description) layer(program string, content []byte) (v1.Layer, error) {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
-	header := &tar.Header{
-		Typeflag: tar.TypeReg, Name: program, Size: int64(len(content)), Mode: 0o755, ModTime: d.created, Format: tar.FormatUSTAR,
-	}
-	if err := w.WriteHeader(header); err != nil {
-		return nil, err
-	}
-	if _, err := w.Write(content); err != nil {
-		return nil, err
+	files := d.files(program, content)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		header := &tar.Header{
+			Typeflag: tar.TypeReg, Name: name, Size: int64(len(files[name])), Mode: 0o755, ModTime: d.created, Format: tar.FormatUSTAR,
+		}
+		if strings.HasSuffix(name, "/") {
+			header.Typeflag = tar.TypeDir
+		} else if name != program {
+			header.Mode = 0o644
+		}
+		if err := w.WriteHeader(header); err != nil {
+			return nil, err
+		}
+		if _, err := w.Write(files[name]); err != nil {
+			return nil, err
+		}
 	}
 	if err := w.Close(); err != nil {
 		return nil, err

@@ -1,6 +1,6 @@
-// Command image builds an OCI image from binaries. Each architecture has one layer with one file,
+// Command image builds an OCI image from binaries. Each architecture has one layer with its binary,
 // and one index refers to all of them. It needs neither a container engine nor a network. The same
-// binaries give an identical image.
+// binaries and time zone rules give an identical image.
 //
 //	image -name localhost/5spot-controller:v1 -version v1 -user 65532:65532 -about "What it does" -out bin/image/5spot-controller
 //	  amd64=bin/linux-amd64/5spot-controller arm64=bin/linux-arm64/5spot-controller
@@ -28,6 +28,8 @@ func main() {
 	flag.StringVar(&d.user, "user", "", "the UID:GID that the program runs as")
 	flag.StringVar(&d.about, "about", "", "what the program does, in one sentence")
 	out := flag.String("out", "", "the directory of the layout; the archive gets the suffix .tar")
+	zoneinfo := flag.String("zoneinfo", "", "a directory of time zone rules, which are added if they are newer than Go's")
+	goroot := flag.String("goroot", "", "with -zoneinfo: the GOROOT that has built the binaries")
 	check := flag.String("may-push", "", "only check that an image of this name can be pushed")
 	dir := flag.String("push", "", "only push the layout in this directory")
 	flag.Parse()
@@ -38,7 +40,7 @@ func main() {
 	case *dir != "":
 		err = push(*dir)
 	default:
-		err = run(d, *out, flag.Args())
+		err = run(d, *out, *zoneinfo, *goroot, flag.Args())
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "image:", err)
@@ -46,7 +48,7 @@ func main() {
 	}
 }
 
-func run(d description, out string, args []string) error {
+func run(d description, out, zoneinfo, goroot string, args []string) error {
 	if d.name == "" || d.version == "" || d.user == "" || d.about == "" || out == "" || len(args) == 0 {
 		return fmt.Errorf("usage: image -name NAME -version VERSION -user UID:GID -about TEXT -out DIRECTORY ARCHITECTURE=BINARY...")
 	}
@@ -61,6 +63,11 @@ func run(d description, out string, args []string) error {
 			return fmt.Errorf("%q is not ARCHITECTURE=BINARY", arg)
 		}
 		d.binaries = append(d.binaries, binary{architecture, path})
+	}
+	if zoneinfo != "" {
+		if d.zones, err = newerZones(os.DirFS(zoneinfo), os.DirFS(goroot), os.Stdout); err != nil {
+			return err
+		}
 	}
 	return write(d, out)
 }
