@@ -135,6 +135,11 @@ only() {
   done
 }
 
+@test "with bash -c, the first flag keeps its value" {
+  run -1 bash -c "$(<"$TOOL")" --config "$CONFIG" --dry-run --once
+  [[ $output == *'nothing matched' ]]
+}
+
 # after_hang_up scans once, and sets status. The log loses its reader before the scan.
 after_hang_up() {
   stub kubectl 'echo "7 uid-1 "'

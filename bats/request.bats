@@ -128,6 +128,37 @@ answers() {
   [[ $stderr == *'reclaim-on-match: Node ws-1: Error from server (Forbidden): nodes "ws-1" is forbidden' ]]
 }
 
+@test "the denial of an admission policy or webhook ends the tool, whatever its reason" {
+  local policy="ValidatingAdmissionPolicy 'p' with binding 'b' denied request: frozen"
+  local webhook='admission webhook "w" denied the request'
+  answers 'printf "Warning: old\n%s\n" "$ERROR" >&2; exit 1'
+  for error in "The nodes \"ws-1\" is invalid: : $policy" 'The request is invalid' \
+    $'The Node "ws-1" is invalid: \n* a: frozen\n* b: frozen' \
+    "Error from server (RequestEntityTooLarge): nodes \"ws-1\" is forbidden: $policy" \
+    "Error from server (Frozen): $webhook: Frozen" "Error from server: $webhook: "$'\n\nrule:\n  frozen' \
+    "error: You must be logged in to the server ($webhook: "$'\nfrozen)'; do
+    ERROR=$error run -5 timeout 120 "$TOOL" --once --config "$CONFIG" --node-name ws-1 --kubeconfig "$CONFIG"
+    [ "${lines[-1]}" = "reclaim-on-match: Node ws-1: ${error//$'\n'/ }" ]
+  done
+}
+
+@test "a webhook that is down or overloaded is not taken for a denial" {
+  for error in 'Error from server (InternalError): Internal error occurred: failed calling webhook "w": EOF' \
+    'Error from server (TooManyRequests): admission webhook "w" denied the request: busy' \
+    $'Warning: a policy would have denied the request\nError from server: etcdserver: request timed out'; do
+    echo "$error" >"$BATS_TEST_TMPDIR/err"
+    run -0 bash -c 'source "$1"; scratch=$2; read_error && ! refused "$error"' - "$TOOL" "$BATS_TEST_TMPDIR"
+  done
+}
+
+@test "a dry run and --help write no request if their output fails" {
+  node 7 uid-1
+  for flag in --dry-run --help; do
+    run ! bash -c '"$@" >/dev/full' - "$TOOL" "$flag" --once --config "$CONFIG" --node-name ws-1 --kubeconfig "$CONFIG"
+    [ -z "$(calls kubectl)" ]
+  done
+}
+
 @test "denials while the API server starts do not end the tool" {
   local no='echo "Error from server (Forbidden): not yet" >&2; exit 1'
   answers "$no" "$no" 'echo 7 uid-1' 'exit 0'

@@ -691,10 +691,22 @@ attempt() {
     "$PREFIX-requested=true" "$PREFIX-reason=$reason" "$PREFIX-requested-at=$matched_at"
 }
 
+# read_error sets error to kubectl's error as one line, without the warnings and logs before it. Only an
+# answer of the API server can have several lines.
+read_error() {
+  local answer=$'\n''((Error from server|The [^ ]+ ("[^"]*" )?is invalid|error: You must be logged in).*)'
+  error=$'\n'$(<"$scratch/err")
+  [[ ! $error =~ $answer ]] || error=${BASH_REMATCH[1]//$'\n'/ }
+  error=${error##*$'\n'}
+}
+
 # refused reports whether the API server or kubectl has denied the request. Any other error (no
-# answer, conflict, overload) is temporary.
+# answer, conflict, overload) is temporary. An admission policy or webhook chooses the reason of its
+# denial, or gives none. kubectl prints the reason Invalid as "is invalid".
 refused() {
-  [[ $1 =~ \((NotFound|Forbidden|BadRequest|Invalid)\)|'must be logged in'|'error loading config file'|'invalid configuration' ]]
+  [[ ! $1 =~ ^'Error from server ('(Conflict|TooManyRequests|InternalError|ServiceUnavailable|Timeout|ServerTimeout)\) ]] || return 1
+  [[ $1 =~ ^'The '.*' is invalid'|' denied '(the )?request ]] ||
+    [[ $1 =~ \((NotFound|Forbidden|BadRequest|Invalid)\)|'must be logged in'|'error loading config file'|'invalid configuration' ]]
 }
 
 # write_request retries until the request is written. It gives up only after several denials in a
@@ -702,8 +714,7 @@ refused() {
 write_request() {
   local node_uid='' delay=50 refusals=0 error last_error=''
   until attempt; do
-    error=$(<"$scratch/err")
-    error=${error##*$'\n'}
+    read_error
     if refused "$error"; then refusals=$((refusals + 1)); else refusals=0; fi
     ((refusals < REFUSALS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
     [[ $error == "$last_error" ]] || log "not written yet, trying again: $error"
@@ -778,7 +789,10 @@ parse_flags() {
   local value
   while (($#)); do
     case $1 in
-      --help | -h) usage && exit ;;
+      --help | -h)
+        usage
+        exit
+        ;;
       --once | --once=true) once=1 ;;
       --dry-run | --dry-run=true | --dry-run=client) dry_run=1 ;;
       --config | --node-name | --kubeconfig | --interval-ms)
