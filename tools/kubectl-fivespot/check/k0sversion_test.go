@@ -4,8 +4,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
 func TestK0sVersion(t *testing.T) {
@@ -43,6 +49,39 @@ func TestK0sVersion(t *testing.T) {
 		sm.Spec.BootstrapSpec.Kind = "KubeadmConfig"
 		require.Empty(t, k0sVersion(sm, tt.ofCluster), name)
 	}
+}
+
+func TestK0sVersions_ComparesEachMachineWithItsOwnCluster(t *testing.T) {
+	clusterKind := capi.V1Beta2.ClusterKind()
+	planeKind := schema.GroupVersionKind{Group: "controlplane.cluster.x-k8s.io", Version: "v1beta2", Kind: "K0smotronControlPlane"}
+	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{planeKind.GroupVersion()})
+	mapper.Add(planeKind, meta.RESTScopeNamespace)
+	mapper.Add(clusterKind.GroupVersion().WithKind("Machine"), meta.RESTScopeNamespace)
+	api := fake.NewClientBuilder().WithScheme(runtime.NewScheme()).WithRESTMapper(mapper)
+	var machines []machine
+	for _, cluster := range []struct{ namespace, name, version string }{{"a", "one", "v1.35.0"}, {"a", "two", "v1.36.0"}, {"b", "one", "v1.37.0"}} {
+		for kind, spec := range map[schema.GroupVersionKind]map[string]any{
+			clusterKind: {"controlPlaneRef": map[string]any{"apiGroup": planeKind.Group, "kind": planeKind.Kind, "name": cluster.name}},
+			planeKind:   {"version": cluster.version},
+		} {
+			object := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
+			object.SetGroupVersionKind(kind)
+			object.SetNamespace(cluster.namespace)
+			object.SetName(cluster.name)
+			api.WithObjects(object)
+		}
+		sm := machine{}
+		sm.Namespace, sm.Name, sm.Spec.ClusterName = cluster.namespace, "ws-"+cluster.name, cluster.name
+		sm.Spec.BootstrapSpec.Kind, sm.Spec.BootstrapSpec.Spec.Raw = "K0sWorkerConfig", []byte(`{"version":"v1.35.0"}`)
+		machines = append(machines, sm)
+	}
+
+	found := (&Checker{Client: api.Build()}).K0sVersions(t.Context(), machines).Findings
+	require.Len(t, found, 2)
+	require.Equal(t, []string{"a/ws-two"}, found[0].Objects)
+	require.Contains(t, found[0].Message, "the cluster's v1.36.0")
+	require.Equal(t, []string{"b/ws-one"}, found[1].Objects)
+	require.Contains(t, found[1].Message, "the cluster's v1.37.0")
 }
 
 func TestCorrectVersion_AsksForAnEditIfTheFormatOfAMirrorChanges(t *testing.T) {
