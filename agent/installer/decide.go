@@ -13,6 +13,9 @@ const (
 	// is uninstalled. While a control plane is restored from a backup, a Node may be missing
 	// briefly.
 	absenceDelay = 5 * time.Second
+	// guardedAbsenceDelay replaces it on a host with a guard, whose clean-up uninstalls the agent
+	// sooner. Until then pods run, and only the agent can have them ended if an outage begins.
+	guardedAbsenceDelay = time.Minute
 	// maxAge is the age from which the last known state of an object is not used any more.
 	maxAge = 60 * time.Second
 )
@@ -49,6 +52,8 @@ type Facts struct {
 	MachineID string
 	// Record of the installed agent; nil if there is none.
 	Record *Record
+	// Guarded reports whether the host has a guard.
+	Guarded bool
 }
 
 // Decide returns what to do with the agent. A Node other than the recorded one cannot cause its
@@ -59,6 +64,8 @@ func Decide(f Facts) Verdict {
 	switch {
 	case !f.known(node.Presence, node.At):
 		return Verdict{Answer: Wait, Why: "the Node's state is unknown"}
+	case node.Presence == cluster.Absent && f.Guarded && node.At.Sub(node.AbsentSince) < guardedAbsenceDelay:
+		return Verdict{Answer: Wait, Why: "there is no such Node; the host's clean-up uninstalls the agent"}
 	case node.Presence == cluster.Absent && node.At.Sub(node.AbsentSince) < absenceDelay:
 		return Verdict{Answer: Wait, Why: "there is no such Node; checking again before uninstalling the agent",
 			Again: absenceDelay - node.At.Sub(node.AbsentSince)}

@@ -31,3 +31,6 @@ const (
 // installed returns the agent's files in the order of their installation. Each is valid without the
 // later ones.
 func installed() []string { return []string{ProgramPath, reclaim.ConfigPath, UnitPath} }
+
+// guardUnitPath exists from the join of a host with a guard until its clean-up.
+const guardUnitPath = "/etc/systemd/system/5spot-guard.service"

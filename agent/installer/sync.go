@@ -60,8 +60,8 @@ type Sync struct {
 func NewSync(o SyncOptions) *Sync { return &Sync{opts: o, warned: map[string]warning{}} }
 
 // Run repeats rounds until ctx ends, and then decides once more whether to uninstall the agent.
-// When the Node is gone, the pod must not leave the agent behind. When the pod is replaced, the
-// agent stays.
+// When the Node is gone, the pod must not leave the agent behind, except to a guard. When the pod
+// is replaced, the agent stays.
 func (s *Sync) Run(ctx context.Context) error {
 	if err := s.opts.Files.Remove(readyPath); err != nil { // written by an earlier container
 		return err
@@ -140,8 +140,9 @@ func (s *Sync) judge(view cluster.View) (Verdict, error) {
 	if err != nil {
 		return Verdict{}, err
 	}
+	guardUnit, _ := s.opts.Files.Read(guardUnitPath) // an unreadable unit counts as none
 	return Decide(Facts{Now: s.opts.Clock.Now(), Node: view.Node, DaemonSet: view.DaemonSet, MachineID: strings.TrimSpace(string(id)),
-		Record: record}), nil
+		Record: record, Guarded: len(guardUnit) > 0}), nil
 }
 
 // act applies a Verdict. The error is why the pod is not ready.

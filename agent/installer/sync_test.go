@@ -200,6 +200,18 @@ func TestSync_UninstallsWhileThePodRuns(t *testing.T) {
 	require.Equal(t, before, s.all())
 }
 
+func TestSync_LeavesTheAgentOfADeletedNodeToTheGuard(t *testing.T) {
+	s := runningScene(t)
+	require.NoError(t, os.WriteFile(s.files.Path(guardUnitPath), []byte("[Unit]\n"), 0o600))
+	s.api.view.Node = missed(30*time.Second, 0)
+	s.sync.round(t.Context())
+	require.NoError(t, s.sync.decideOnStop(t.Context()))
+	require.FileExists(t, s.files.Path(ProgramPath))
+	s.api.view.Node = missed(guardedAbsenceDelay, 0)
+	s.sync.round(t.Context())
+	require.NoFileExists(t, s.files.Path(ProgramPath))
+}
+
 // run starts a Sync, and returns a function that sends SIGTERM and waits for its end.
 func (s *scene) run() (terminate func() error) {
 	ctx, cancel := context.WithCancel(s.t.Context())
