@@ -23,6 +23,9 @@ const (
 	// deletedPath is a named pipe for the UIDs of deleted Nodes. It does not exist on hosts with
 	// clean-up commands of the user, and on those that have joined with 1.3.0 or earlier.
 	deletedPath = "/var/lib/5spot-host/node-deleted"
+	// nodePath exists once the guard has seen its Node, and leavingPath once it has ended the pods.
+	nodePath    = "/var/lib/5spot-host/node"
+	leavingPath = "/var/lib/5spot-host/leaving"
 	// vetoPath is in the RuntimeDirectory of the agent's unit. It is a file because the command
 	// reclaim and a restarted agent need it when the Node cannot be read.
 	vetoPath = "/run/5spot-reclaim-agent/veto"
@@ -75,8 +78,16 @@ func (g Guard) write(path, line string) error {
 
 // Vetoed reports whether the controller wanted requests to have no effect when the agent last read
 // its Node.
-func (g Guard) Vetoed() bool {
-	_, err := os.Stat(filepath.Join(g.Root, vetoPath))
+func (g Guard) Vetoed() bool { return g.has(vetoPath) }
+
+// Lent reports whether the guard's record shows a loan whose pods it has not ended.
+func (g Guard) Lent() bool { return g.has(nodePath) && !g.has(leavingPath) }
+
+// TakesDeletions reports whether the guard may end the pods as soon as the Node is deleted.
+func (g Guard) TakesDeletions() bool { return g.has(deletedPath) }
+
+func (g Guard) has(path string) bool {
+	_, err := os.Stat(filepath.Join(g.Root, path))
 	return err == nil
 }
 

@@ -59,7 +59,9 @@ func TestNodeDeleted_ReachesOnlyAGuardWithItsPipe(t *testing.T) {
 	}
 	requests := listen(pipePath)
 	require.ErrorIs(t, g.NodeDeleted("uid-1"), ErrNoGuard)
+	require.False(t, g.TakesDeletions())
 	deletions := listen(deletedPath)
+	require.True(t, g.TakesDeletions())
 	require.NoError(t, g.NodeDeleted("uid-2"))
 	require.Equal(t, "uid-2\n", deletions())
 	require.Empty(t, requests())
@@ -72,4 +74,13 @@ func TestVeto_IsStoredUntilItIsLifted(t *testing.T) {
 		require.Equal(t, veto, g.Vetoed())
 	}
 	require.NoError(t, Guard{Root: t.TempDir()}.SetVeto(true), "without a RuntimeDirectory")
+}
+
+func TestLent_FollowsTheRecord(t *testing.T) {
+	g := withDirectoryOf(t, nodePath)
+	require.False(t, g.Lent())
+	require.NoError(t, os.WriteFile(g.Root+nodePath, []byte("uid-1\n"), 0o600))
+	require.True(t, g.Lent())
+	require.NoError(t, os.WriteFile(g.Root+leavingPath, nil, 0o600))
+	require.False(t, g.Lent())
 }

@@ -195,7 +195,7 @@ func (l *Link) after(err error) View {
 	case l.last.Standing == "" || l.last.Standing == Present || l.last.Standing == Away:
 		return View{Standing: Away, Node: l.last.Node, Detail: err.Error()}
 	}
-	return l.last
+	return View{Standing: l.last.Standing, Node: l.last.Node, Detail: l.last.Detail, Stale: true}
 }
 
 // refusal reports whether the API server rejects the credential. Every kubelet may read its own
@@ -209,7 +209,8 @@ func unusable(err error) bool { return refusal(err) || errors.Is(err, ErrNoCrede
 // attempt and are not compared.
 func (l *Link) publish(v View) {
 	sameNode := v.Node.UID == l.last.Node.UID && v.Node.ResourceVersion == l.last.Node.ResourceVersion
-	if v.Standing == l.last.Standing && sameNode && (v.Detail == l.last.Detail || v.Standing == Away) {
+	sameStanding := v.Standing == l.last.Standing && v.Stale == l.last.Stale
+	if sameStanding && sameNode && (v.Detail == l.last.Detail || v.Standing == Away) {
 		return
 	}
 	l.last = v

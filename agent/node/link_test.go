@@ -44,6 +44,15 @@ func TestLink(t *testing.T) {
 	}
 }
 
+func TestLink_MarksAStandingAsStaleDuringAnOutage(t *testing.T) {
+	for _, standing := range []Standing{Gone, NoCredential} {
+		l := NewLink(Options{})
+		l.publish(View{Standing: standing, Deleted: Node{UID: "1"}, Detail: "cause"})
+		l.publish(l.after(os.ErrDeadlineExceeded))
+		require.Equal(t, View{Standing: standing, Detail: "cause", Stale: true}, <-l.Views())
+	}
+}
+
 func followsTheNode(t *testing.T, c *cluster) {
 	h := c.host(t, "ws-1")
 	l := h.link()

@@ -65,6 +65,9 @@ type View struct {
 	Detail string
 	// Denied reports whether the Standing is NoCredential because this user may not read the credential.
 	Denied bool
+	// Stale reports whether the API server has stopped answering since the Standing became Gone,
+	// Foreign or NoCredential.
+	Stale bool
 }
 
 // Errors of a write. Any other error means that the API server does not answer.

@@ -17,6 +17,9 @@ func Manual(text string) string { return "manual: " + text }
 // ErrLeftToGuard means that a request was not stored, and the guard removes the cluster instead.
 var ErrLeftToGuard = errors.New("left to the guard")
 
+// ErrNeedsRoot means that this user may not read the kubelet's credential.
+var ErrNeedsRoot = errors.New("run this command with sudo")
+
 // lateStoreTimeout is shorter than the time for which the guard keeps the credential after a signal.
 const lateStoreTimeout = 15 * time.Second
 
@@ -49,6 +52,8 @@ func storeByHand(ctx context.Context, link Node, request reclaim.Request, log fu
 			return node.Node{}, ctx.Err()
 		case v := <-link.Views():
 			switch {
+			case v.Denied:
+				return node.Node{}, fmt.Errorf("%s; %w", v.Detail, ErrNeedsRoot)
 			case off(v.Standing):
 				return node.Node{}, errors.New(v.Detail)
 			case v.Standing == node.Present:

@@ -64,3 +64,10 @@ func TestByHand_FailsIfRetryingCannotHelp(t *testing.T) {
 	_, err := ByHand(t.Context(), f, &fakeGuard{err: guard.ErrNoGuard}, byHand, func(string) {})
 	require.ErrorIs(t, err, node.ErrForbidden)
 }
+
+func TestByHand_SuggestsSudo(t *testing.T) {
+	f := &fakeNode{views: make(chan node.View, 1)}
+	f.views <- node.View{Standing: node.NoCredential, Denied: true, Detail: "permission denied"}
+	_, err := ByHand(t.Context(), f, &fakeGuard{err: guard.ErrNoGuard}, byHand, func(string) {})
+	require.ErrorIs(t, err, ErrNeedsRoot)
+}

@@ -20,6 +20,8 @@ const (
 type Guard interface {
 	Signal(ctx context.Context, reason string) error
 	NodeDeleted(uid string) error
+	Lent() bool
+	TakesDeletions() bool
 	Vetoed() bool
 	SetVeto(veto bool) error
 }
@@ -39,7 +41,20 @@ func (r *Reclaimer) reportDeletion(deleted node.Node) {
 		r.opts.Log.Info("the Node was deleted, and the host's clean-up will stop its pods", "guard", err)
 		return
 	}
+	r.deletionReported = true
 	r.opts.Log.Info("the Node was deleted, so 5spot-guard.service is stopping its pods")
+}
+
+// guarded reports whether pods may still run although the Node is gone or the credential does not
+// work. The guard notices both by itself, but not during an outage, so it needs the agent's signal.
+func (r *Reclaimer) guarded() bool {
+	cannotStore := r.view.Standing == node.Gone || r.view.Standing == node.NoCredential
+	if !cannotStore || r.vetoed || r.deletionReported || !r.opts.Installed() || !r.opts.Guard.Lent() {
+		return false
+	}
+	// Clean-up commands of the user follow the deletion of the Node, and expect k0s to run.
+	deleted := r.view.Node.Name != "" && r.view.Node.UID == ""
+	return !deleted || r.view.Stale || r.opts.Guard.TakesDeletions()
 }
 
 // escalate runs one timer for as long as a request is open, stored or not. The deletion of the Node
@@ -62,10 +77,16 @@ func (r *Reclaimer) escalate(ctx context.Context) {
 	}
 }
 
-// updateVeto follows the Node. It has the label while spec.killIfCommands is not empty.
+// vetoes reports whether the controller wants requests to have no effect. A Node has the label while
+// spec.killIfCommands is not empty.
+func vetoes(n node.Node) bool {
+	return n.Labels[reclaim.LabelAgent] != reclaim.LabelAgentEnabled || n.Annotations[reclaim.AnnotationSuspended] == "true"
+}
+
+// updateVeto follows the Node.
 func (r *Reclaimer) updateVeto() {
 	n := r.view.Node
-	vetoed := n.Labels[reclaim.LabelAgent] != reclaim.LabelAgentEnabled || n.Annotations[reclaim.AnnotationSuspended] == "true"
+	vetoed := vetoes(n)
 	if n.UID == "" || vetoed == r.vetoed {
 		return
 	}
@@ -75,15 +96,21 @@ func (r *Reclaimer) updateVeto() {
 	}
 }
 
-// signalLater signals the guard unless ctx ends first. The guard would also end the storage driver
-// and the kubelet, so a removal that waits for volumes gets that time.
-func signalLater(ctx context.Context, api Node, guard Guard, reason string, log *slog.Logger) {
+// awaitController returns when the controller's time for a request is over, or ctx has ended. The
+// guard would also end the storage driver and the kubelet, so a removal that waits for volumes gets
+// that time.
+func awaitController(ctx context.Context, api Node) {
 	node.Sleep(ctx, controllerTimeout)
 	check, cancel := context.WithTimeout(ctx, volumeCheckTimeout)
 	defer cancel()
 	if ctx.Err() == nil && api.Unmounts(check) {
 		node.Sleep(ctx, reclaim.VolumeTimeout)
 	}
+}
+
+// signalLater signals the guard unless ctx ends first.
+func signalLater(ctx context.Context, api Node, guard Guard, reason string, log *slog.Logger) {
+	awaitController(ctx, api)
 	if ctx.Err() != nil {
 		return
 	}

@@ -23,8 +23,13 @@ type fakeGuard struct {
 	deleted []string
 	err     error
 	veto    atomic.Bool
+	// returned ends the loan. ownCleanUp is a host with clean-up commands of the user.
+	returned   atomic.Bool
+	ownCleanUp bool
 }
 
+func (g *fakeGuard) Lent() bool              { return !g.returned.Load() }
+func (g *fakeGuard) TakesDeletions() bool    { return !g.ownCleanUp }
 func (g *fakeGuard) Vetoed() bool            { return g.veto.Load() }
 func (g *fakeGuard) SetVeto(veto bool) error { g.veto.Store(veto); return nil }
 
@@ -38,6 +43,9 @@ func (g *fakeGuard) Signal(context.Context, string) error {
 func (g *fakeGuard) NodeDeleted(uid string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.ownCleanUp {
+		return guard.ErrNoGuard
+	}
 	g.deleted = append(g.deleted, uid)
 	return g.err
 }

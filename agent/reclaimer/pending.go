@@ -34,7 +34,7 @@ func (r *Reclaimer) reconcilePending() {
 	if r.pending == nil {
 		return
 	}
-	if why := r.pending.obsolete(r.view, r.optedOut()); why != "" {
+	if why := r.pending.obsolete(r.view, r.optedOut()); why != "" && !r.guarded() {
 		r.opts.Log.Warn("request dropped", "reason", r.pending.request.Reason, "why", why)
 		r.pending = nil
 		return

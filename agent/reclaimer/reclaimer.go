@@ -105,6 +105,8 @@ type Reclaimer struct {
 	// unless a request is open.
 	vetoed         bool
 	stopEscalation context.CancelFunc
+	// deletionReported is true from the report of a deleted Node to the guard until the next Node.
+	deletionReported bool
 
 	presence desk.Presence
 	// tolerating is true while the observer may tolerate programs. returned is why that has ended,
@@ -193,6 +195,7 @@ func (r *Reclaimer) facts() facts {
 		config:   r.config,
 		view:     r.view,
 		optedOut: r.optedOut(),
+		guarded:  r.guarded(),
 		pending:  r.pending != nil,
 		mode:     r.mode,
 		now:      r.opts.Clock.Now(),
@@ -240,6 +243,7 @@ func (r *Reclaimer) onMatch(m watch.Match) {
 // one. A restore of etcd keeps the Node's UID and lowers its resourceVersion. So an older Node counts
 // after an outage, and if it is also older than the last view, in case the outage was not noticed.
 func (r *Reclaimer) onView(v node.View) {
+	r.deletionReported = r.deletionReported && v.Node.UID == ""
 	r.reportDeletion(v.Deleted)
 	if v.Standing != r.view.Standing {
 		r.reportStanding(v)

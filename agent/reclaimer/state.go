@@ -31,9 +31,11 @@ type facts struct {
 	view   node.View
 	// optedOut is true if the Node of an installed agent has lost its label.
 	optedOut bool
-	pending  bool
-	mode     watch.Mode
-	now      time.Time
+	// guarded is true if a match must reach the guard although no request can be stored.
+	guarded bool
+	pending bool
+	mode    watch.Mode
+	now     time.Time
 }
 
 // verdict is a state and its reason.
@@ -50,7 +52,7 @@ func decide(f facts) verdict {
 	request, requested := reclaim.RequestFrom(f.view.Node.Annotations, f.now)
 	switch {
 	case off(f.view.Standing):
-		return verdict{State: Standby, Why: f.view.Detail}
+		return verdict{State: Standby, Why: f.view.Detail, Watch: f.guarded && !f.pending && !requested && !f.config.Config.Inert()}
 	case f.optedOut:
 		return verdict{State: Standby, Why: "the Node's label " + reclaim.LabelAgent + " is gone"}
 	case requested:

@@ -34,6 +34,8 @@ func TestSystemd_OnARealHost(t *testing.T) {
 		require.GreaterOrEqual(t, about.Version, 247)
 		require.NotEmpty(t, about.Architecture)
 		livesALife(t, "/", s)
+		require.False(t, s.Active(t.Context()))
+		require.True(t, systemd.At("/", "systemd-journald.service").Active(t.Context()))
 		return
 	}
 	slow.Test(t, "boots a host with systemd")

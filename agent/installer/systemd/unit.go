@@ -49,6 +49,16 @@ func (s *Systemd) Unit(ctx context.Context) (Unit, error) {
 	return u, err
 }
 
+// Active reports whether the unit is known to run. Unlike Unit, it has systemd read no files.
+func (s *Systemd) Active(ctx context.Context) (active bool) {
+	_ = s.talk(ctx, callTimeout, "reading the state of "+s.unit, func(ctx context.Context, c *sdbus.Conn) error {
+		state, err := c.GetUnitPropertyContext(ctx, s.unit, "ActiveState")
+		active = err == nil && state.Value.Value() == "active"
+		return err
+	})
+	return active
+}
+
 func (s *Systemd) state(ctx context.Context, c *sdbus.Conn) (Unit, error) {
 	p, err := c.GetUnitPropertiesContext(ctx, s.unit)
 	if err != nil {
