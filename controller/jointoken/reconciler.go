@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -69,6 +70,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Reconciler: r,
 		Watches: []setup.Watch{
 			{Object: capi.EmptyMachine(r.Version), Handler: &handler.EnqueueRequestForObject{}},
+			{Object: &v1alpha1.ScheduledMachine{}, Handler: &handler.EnqueueRequestForObject{}, Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}}},
 			{Object: &corev1.Secret{}, Handler: &handler.EnqueueRequestForObject{}},
 		},
 		Options: controller.Options{MaxConcurrentReconciles: workers},
@@ -86,6 +88,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (resul
 	if current.id != "" && !slices.ContainsFunc(tokens, func(t *token) bool { return t.id == current.id }) {
 		tokens = append(tokens, &current)
 	}
+	r.followKubeconfig(ctx, request.NamespacedName, tokens)
 	for _, t := range tokens {
 		if t.revoked {
 			continue
@@ -101,6 +104,20 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (resul
 		r.tokens.Store(request, tokens)
 	}
 	return result, nil
+}
+
+// followKubeconfig applies a change of spec.kubeconfigSecretRef. A token is revoked again, because the
+// earlier kubeconfig may have led to another cluster, in which its Secret seemed to be gone.
+func (r *Reconciler) followKubeconfig(ctx context.Context, name types.NamespacedName, tokens []*token) {
+	sm := &v1alpha1.ScheduledMachine{}
+	if len(tokens) == 0 || r.Client.Get(ctx, name, sm) != nil {
+		return
+	}
+	for _, t := range tokens {
+		if key := childcluster.Key(sm); key != t.cluster && key.ClusterName() == t.cluster.ClusterName() {
+			t.cluster, t.revoked, t.logged = key, false, false
+		}
+	}
 }
 
 // read returns a Machine and its token. The token has no ID unless a ScheduledMachine has created the

@@ -93,3 +93,35 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		require.Equal(t, test.revoked, child.Get(t.Context(), client.ObjectKeyFromObject(secret), secret) != nil, name)
 	}
 }
+
+func TestReconcile_FollowsACorrectedKubeconfig(t *testing.T) {
+	for name, test := range map[string]struct{ otherCluster, machineGone bool }{
+		"it did not connect": {}, "it led to another cluster": {otherCluster: true}, "the Machine is gone": {machineGone: true},
+	} {
+		now, children := time.Now(), childcluster.NewFake()
+		sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
+		sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1alpha1.SecretKeyReference{Name: "wrong"}
+		machine := capi.Machine(sm, capi.V1Beta2)
+		machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": sm.Name}}
+		r := &Reconciler{Children: children.Cache, Version: capi.V1Beta2, Now: func() time.Time { return now }}
+		reconcile := func() {
+			r.Client, now = apiserver.With(sm, machine, cached(t, "abc123.0123456789abcdef")), now.Add(time.Hour)
+			_, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(sm)})
+			require.NoError(t, err)
+		}
+		if other := fake.NewFakeClient(); test.otherCluster {
+			children.Connect(childcluster.Key(sm), childcluster.FakeReader(other), other)
+		}
+		reconcile()
+		reconcile()
+
+		if sm.Spec.KubeconfigSecretRef.Name = "right"; test.machineGone {
+			machine.SetName("ws-2")
+		}
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
+		child := fake.NewFakeClient(secret)
+		children.Connect(childcluster.Key(sm), childcluster.FakeReader(child), child)
+		reconcile()
+		require.Error(t, child.Get(t.Context(), client.ObjectKeyFromObject(secret), secret), name)
+	}
+}
