@@ -28,7 +28,8 @@ const (
 	// is created again.
 	JoinCheckAnnotation = "5spot.finos.org/join-check"
 	// JoinSpecAnnotation is on the Machine; its value is a hash of the fields with which its host is set
-	// up. If they change before the Machine has had a Node, it is created again.
+	// up. If they change before the Machine has had a Node, it is created again. On the bootstrap and
+	// infrastructure objects it is a hash of their spec as it was created.
 	JoinSpecAnnotation = "5spot.finos.org/join-spec"
 	// RegisteredTaintsAnnotation is on the Machine and its bootstrap object; it lists those of
 	// spec.nodeTaints with which the Node registers. The controller owns them on the Node.

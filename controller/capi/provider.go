@@ -69,10 +69,17 @@ func UnhashedAnnotations() []string {
 	return []string{v1alpha1.RegisteredTaintsAnnotation, v1alpha1.SkippedChecksAnnotation}
 }
 
+// RecordSpec annotates a bootstrap or infrastructure object with a hash of its whole spec. Unlike the
+// hash of the template, it covers the host's scripts and their settings.
+func RecordSpec(object *unstructured.Unstructured) {
+	hash, _ := hashOf(object, nil) // all of it was JSON
+	object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1alpha1.JoinSpecAnnotation: hash}))
+}
+
 // Outdated reports whether an object was created from another template than wanted. It compares
 // hashes of the templates, because the API server and providers add fields to the objects. An
-// object without a hash is not outdated. The hash does not cover UnhashedAnnotations
-// or the dedicated IP, so these are compared separately.
+// object without a hash is not outdated. The hash does not cover UnhashedAnnotations, the
+// dedicated IP or what RecordSpec records, so these are compared separately.
 func Outdated(there, wanted *unstructured.Unstructured) bool {
 	for _, key := range UnhashedAnnotations() {
 		if there.GetAnnotations()[key] != wanted.GetAnnotations()[key] {
@@ -84,7 +91,8 @@ func Outdated(there, wanted *unstructured.Unstructured) bool {
 	}
 	was, known := there.GetAnnotations()[v1alpha1.TemplateHashAnnotation]
 	is, hashed := wanted.GetAnnotations()[v1alpha1.TemplateHashAnnotation]
-	return known && hashed && was != is
+	same := was == is && there.GetAnnotations()[v1alpha1.JoinSpecAnnotation] == wanted.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	return known && hashed && !same
 }
 
 // hashOf returns a hash of the template that does not depend on the order of its fields.

@@ -35,6 +35,8 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 	if err != nil {
 		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidSpec, Message: err.Error()}
 	}
+	capi.RecordSpec(bootstrap)
+	capi.RecordSpec(infrastructure)
 	machine := capi.Machine(s.sm, r.Version)
 	record := labels.Set{v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm)}
 	for _, name := range capi.UnhashedAnnotations() {

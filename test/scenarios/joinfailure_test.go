@@ -72,3 +72,19 @@ func TestCorrection_KeepsOtherMachines(t *testing.T) {
 		d.w.Always("the Machine stays", 5*time.Minute, func() bool { return d.Joins() == 1 && !d.machineDeleted() })
 	})
 }
+
+func TestCreation_KeepsLeftOverObjectOnlyIfItIsCurrent(t *testing.T) {
+	each(t, map[string]string{
+		"unchanged": "", "programs": `"killIfCommands":["idea","blender"]`, "isolation": `"hostIsolation":"Full"`, "memory": `"memoryReserve":"9Gi"`,
+	}, func(t *testing.T, d hostFixture, _, change string) {
+		d.w.Pass(10 * time.Minute) // the hosts of a new cluster get other checks
+		repair := d.answer("create Machine", webhookFails)
+		d.add(`"hostIsolation":"None"`).w.Pass(time.Minute)
+		leftOver := d.WorkerConfig().GetUID()
+		d.spec(change)
+		repair()
+		d.AwaitLent(5 * time.Minute)
+		require.Equal(t, change == "", d.WorkerConfig().GetUID() == leftOver)
+		require.Equal(t, 1, d.Joins())
+	})
+}
