@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -22,6 +24,7 @@ const recoveryDelay = time.Hour
 
 // beginReplacement stores the decision to replace the Machine. The next reconcile removes it.
 func (r *Reconciler) beginReplacement(ctx context.Context, s *scope, reason, cause, remedy string) (wait, error) {
+	undecided := s.sm.Status.DeepCopy()
 	last := cmp.Or(s.sm.Status.Replacement, &v1alpha1.ReplacementStatus{})
 	s.sm.Status.Replacement = &v1alpha1.ReplacementStatus{
 		Attempts: last.Attempts + 1, Reason: reason, FailedAt: metav1.NewTime(s.now).Rfc3339Copy(), Alone: s.decision.Alone,
@@ -34,13 +37,21 @@ func (r *Reconciler) beginReplacement(ctx context.Context, s *scope, reason, cau
 	}
 	message := fmt.Sprintf("%s, so it is removed and joins again %s. %s", cause, again, remedy)
 	s.set(v1alpha1.ConditionReplacement, yes(v1alpha1.ReasonRemoving, message))
-	if err := r.store(ctx, s); err != nil {
+	err := r.store(ctx, s)
+	if err != nil && !r.storedDespite(ctx, s, err) {
+		s.sm.Status = *undecided // otherwise the last write of this reconcile could store it without its event
 		return wait{}, err
 	}
 	ctrl.LoggerFrom(ctx).Info("Replacing a broken Machine", "reason", reason)
 	events.Replaced(r.Events, s.sm, message)
 	r.Metrics.Replacement(reason)
-	return wait{reason: v1alpha1.ReasonDraining, message: message}, nil
+	return wait{reason: v1alpha1.ReasonDraining, message: message}, err
+}
+
+// storedDespite reports whether status.replacement was stored, and only the answer was lost.
+func (r *Reconciler) storedDespite(ctx context.Context, s *scope, err error) bool {
+	live := &v1alpha1.ScheduledMachine{}
+	return !apierrors.IsConflict(err) && r.Live.Get(ctx, key(s.sm), live) == nil && equality.Semantic.DeepEqual(live.Status.Replacement, s.sm.Status.Replacement)
 }
 
 // replacing reports whether the Machine is being removed because it is broken.

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -124,5 +125,21 @@ func TestRestore_UncordonsWithoutTheRecordOfTheShutdown(t *testing.T) {
 		restore()
 		d.await("the Node takes pods", d.Schedulable)
 		require.NotContains(t, d.Node().Annotations, v1alpha1.CordonedAnnotation)
+	})
+}
+
+func TestReplacement_HasOneEventIfItsStatusWriteFails(t *testing.T) {
+	eachLent(t, "", map[string]sim.Answer{"refused": webhookFails, "lost answer": {Lose: true}}, func(t *testing.T, d hostFixture, fault sim.Answer) {
+		d.Break(sim.NotReady)
+		d.w.Intercept(func(r sim.Request) (a sim.Answer) {
+			if strings.Contains(string(r.Patch), `"replacement"`) {
+				a, fault = fault, a
+			}
+			return a
+		})
+		d.w.Pass(22 * time.Minute)
+		require.Zero(t, fault)
+		require.Equal(t, 2, d.Joins())
+		d.requireEvents(1, v1alpha1.ReasonMachineReplaced)
 	})
 }
