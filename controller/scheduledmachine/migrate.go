@@ -24,7 +24,7 @@ func (r *Reconciler) migrate(ctx context.Context, s *scope) (wait, error) {
 	if err == nil {
 		return wait{}, nil
 	}
-	ctrl.LoggerFrom(ctx).Error(err, "Migrating a Machine of the earlier Rust version failed")
+	ctrl.LoggerFrom(ctx).Error(err, "Migrating a Machine of FINOS' Rust implementation failed")
 	if !apierrors.IsConflict(err) {
 		s.confirm(v1alpha1.ConditionNotBroughtOver, v1alpha1.ReasonRefused,
 			err.Error()+". Until the migration succeeds, Cluster API may drain the Machine itself, and `kubectl delete cluster` hangs")
@@ -48,7 +48,7 @@ func (r *Reconciler) migrateAll(ctx context.Context, s *scope) error {
 			return err
 		}
 	}
-	ctrl.LoggerFrom(ctx).Info("Migrating a Machine of the earlier Rust version")
+	ctrl.LoggerFrom(ctx).Info("Migrating a Machine of FINOS' Rust implementation")
 	ours := s.machine.DeepCopy() // the original belongs to the informer cache
 	if err := r.migrateObject(ctx, s, ours); err != nil {
 		return err
@@ -67,7 +67,7 @@ func (r *Reconciler) rejectOtherName(ctx context.Context, s *scope) error {
 	}
 	for i := range all {
 		if name := all[i].GetName(); name != s.sm.Name && capi.FromRust(&all[i], s.sm) {
-			return &Fault{Reason: v1alpha1.ReasonOtherName, Message: fmt.Sprintf("Machine %s was created for this ScheduledMachine by the earlier Rust version, under another name. "+
+			return &Fault{Reason: v1alpha1.ReasonOtherName, Message: fmt.Sprintf("Machine %s was created for this ScheduledMachine by FINOS' Rust implementation, under another name. "+
 				"It neither follows the schedule nor can be reclaimed. To replace it: kubectl -n %s delete machine %s", name, s.sm.Namespace, name)}
 		}
 	}
