@@ -10,11 +10,13 @@ package drain
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -61,6 +63,26 @@ func Pass(ctx context.Context, connection *childcluster.Connection, node *childc
 	}
 	_ = group.Wait() // the results have the errors
 	return append(waiting, asked...).waitedFor(node.Silent), nil
+}
+
+// DeleteRemaining deletes the pods that Pass would still wait for, and shortens the grace period of
+// those that are terminating. Without the right to list namespaces, these count as having no labels.
+func DeleteRemaining(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule) error {
+	ctx, cancel := context.WithTimeout(ctx, passTimeout)
+	defer cancel()
+	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
+	if err != nil {
+		return err
+	}
+	namespaces, err := namespaceLabels(ctx, connection, rules)
+	if err != nil && !apierrors.IsForbidden(err) {
+		return err
+	}
+	pods = slices.DeleteFunc(pods, func(pod metav1.PartialObjectMetadata) bool {
+		behavior, _ := behaviorOf(pod.Labels, namespaces[pod.Namespace], rules)
+		return behavior == Skip || IsEnding(&pod)
+	})
+	return DeletePods(ctx, connection, pods, ShortGrace, ScheduleEnded)
 }
 
 // evict requests the eviction of one pod.

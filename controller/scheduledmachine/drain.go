@@ -92,6 +92,27 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wa
 	return wait{}, nil
 }
 
+// enforceDrain cordons the Node and deletes its remaining pods once the drain's time is over. The
+// clean-up of the host would end them too, but it may wait for days, for example for SSH. An error
+// does not delay the deletion of the Machine.
+func (r *Reconciler) enforceDrain(ctx context.Context, s *scope) (wait, error) {
+	shutdown := s.sm.Status.Shutdown
+	begun := shutdown != nil && shutdown.MachineUID == s.machine.GetUID() && shutdown.DrainStartedAt != nil
+	if !begun || s.node == nil || s.paused() || s.clusterDeleted() || !s.reached(s.drainEnd()) {
+		return wait{}, nil
+	}
+	cordonErr := r.cordon(ctx, s)
+	if apierrors.IsConflict(cordonErr) {
+		return wait{}, cordonErr // the schedule may have been opened
+	}
+	rules, rulesErr := r.drainRules(ctx, s) // an invalid rule must not keep pods on the host
+	if err := errors.Join(cordonErr, rulesErr, drain.DeleteRemaining(ctx, s.child, s.node, rules)); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Clearing the Node after its drain failed", "node", s.node.Name)
+		return wait{until: s.after(drainRetryInterval)}, nil
+	}
+	return wait{}, nil
+}
+
 // drainResult returns how a drain that is over has ended, or "" if there was none. nodeDrainTimeout does
 // not limit the wait for volumes, which begins at drainedAt.
 func (s *scope) drainResult() metrics.Drain {

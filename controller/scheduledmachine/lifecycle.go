@@ -41,10 +41,10 @@ func (r *Reconciler) lifecycle() map[state]row {
 			awaitResume("its pods are not released"), r.deleteAbandonedMachine, r.releaseSilentHost, reportHealth, r.replaceBrokenMachine,
 		}},
 		leaving: {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{
-			awaitResume("the machine is not removed"), recordShutdown, r.releasePods, r.awaitGrace, r.drain, awaitVolumes,
+			awaitResume("the machine is not removed"), recordShutdown, r.releasePods, r.awaitGrace, r.drain, r.enforceDrain, awaitVolumes,
 			awaitBootstrapData, r.awaitHost, markRemainingPods, r.deleteMachine,
 		}},
-		deleting:    {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{r.awaitDeletion}},
+		deleting:    {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{r.enforceDrain, r.awaitDeletion}},
 		rejoining:   {v1alpha1.PhasePending, "", []step{r.awaitPreviousMachine}},
 		finalizing:  {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{r.finalize}},
 		terminating: {v1alpha1.PhaseEmergencyRemove, v1alpha1.ReasonEmergencyRemove, []step{leaveToEmergency}},
