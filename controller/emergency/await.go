@@ -70,7 +70,8 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, er
 	if host.Silent && !node.OutOfService {
 		err = failure.OfChild(ignoreGone(drain.TakeOutOfService(ctx, s.child, node, host.Off)))
 	}
-	return hostprobe.Interval, errors.Join(err, r.storeHoldup(ctx, s, capi.Holdup{Reason: v1alpha1.ReasonHostAway, Message: host.Waiting, Stuck: true}))
+	holdup := capi.Holdup{Reason: v1alpha1.ReasonHostAway, Message: host.Waiting, Stuck: true}
+	return hostprobe.Interval, errors.Join(err, r.storeHoldup(ctx, s, holdup), r.storeUnexplained(ctx, s, host.Unexplained))
 }
 
 // checkHost probes the host, unless its request or its kubelet proves that it is up.
@@ -162,7 +163,7 @@ func (r *Reconciler) awaitPods(ctx context.Context, s *scope) (time.Duration, er
 	if machine, err := r.recordedMachine(ctx, s); err != nil || machine != nil {
 		return pollInterval, err
 	}
-	if err := r.forcePods(ctx, s); err != nil && !r.completesDespite(ctx, s, err) {
+	if err := r.forcePods(ctx, s, true); err != nil && !r.completesDespite(ctx, s, err) {
 		return 0, failure.OfChild(err)
 	}
 	return 0, nil

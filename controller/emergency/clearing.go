@@ -47,6 +47,7 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 	var group sync.WaitGroup
 	var cordonErr, podErr error
 	nodeDeleted := s.steps.NodeDeletedAt != nil
+	s.takesPods = !nodeDeleted && s.steps.CordonedAt == nil
 	if !nodeDeleted {
 		group.Go(func() {
 			if removals > 1 {

@@ -16,8 +16,8 @@ import (
 const failureTimeout = 3 * time.Second
 
 // handleFailure follows a failed reconcile of a recorded removal or of the kill switch. It copies the
-// hold, and reports an error that persists. The event and the metric do not depend on the status,
-// which may be what cannot be written.
+// hold, creates the events of the removal, and reports an error that persists. The event and the
+// metric of that error do not depend on the status, which may be what cannot be written.
 func (r *Reconciler) handleFailure(ctx context.Context, cached *v1alpha1.ScheduledMachine, cause error) error {
 	name := client.ObjectKeyFromObject(cached)
 	series := r.failures.Of(name).With(cause, r.Now())
@@ -32,6 +32,9 @@ func (r *Reconciler) handleFailure(ctx context.Context, cached *v1alpha1.Schedul
 	s := r.scope(ctx, cached)
 	if series.Attempts > 1 { // the first retry must not wait
 		r.copyHold(ctx, s)
+	}
+	if series.Attempts > 1 && s.recorded && s.steps.MachineDeletedAt != nil {
+		_, _ = r.awaitEvents(ctx, s) // the removal does not complete without them, and reports an error then
 	}
 	hasNewCause := series.IsSteady() && s.sm.Status.Message != series.Message()
 	outdated := !s.showsFailure() || hasNewCause

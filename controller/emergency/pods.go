@@ -21,7 +21,7 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 		return nil
 	}
 	if !r.within(s.steps.ObservedAt, forceDelay) && !s.node(ctx).UsesVolumes() {
-		return r.forcePods(ctx, s)
+		return r.forcePods(ctx, s, !s.takesPods)
 	}
 	all, err := s.listPods(ctx, nodeDeleted)
 	if err != nil {
@@ -61,14 +61,19 @@ func (s *scope) listPods(ctx context.Context, nodeDeleted bool) ([]metav1.Partia
 	return childcluster.PodsOnNode(ctx, s.child, s.steps.NodeName)
 }
 
-// forcePods removes the Node's remaining pods from the API without waiting for a kubelet.
-func (r *Reconciler) forcePods(ctx context.Context, s *scope) error {
+// forcePods removes the Node's remaining pods from the API without waiting for a kubelet. The step
+// is only complete without an error, and if last reports that no pod can follow.
+func (r *Reconciler) forcePods(ctx context.Context, s *scope, last bool) error {
 	all, err := childcluster.PodsOnNode(ctx, s.child, s.steps.NodeName)
 	if err != nil {
 		return err
 	}
-	s.steps.PodsGoneAt = r.doneAt(s, len(all) == 0 && !s.known.sawPods)
-	return drain.DeletePods(ctx, s.child, all, drain.NoGrace, s.disruption())
+	s.known.sawPods = s.known.sawPods || len(all) > 0
+	if err := drain.DeletePods(ctx, s.child, all, drain.NoGrace, s.disruption()); err != nil || !last {
+		return err
+	}
+	s.steps.PodsGoneAt = r.doneAt(s, !s.known.sawPods)
+	return nil
 }
 
 func (s *scope) disruption() drain.Disruption {

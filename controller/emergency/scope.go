@@ -43,6 +43,8 @@ type scope struct {
 	// podsAlive is the number of pods whose containers may still run.
 	cleared   func() error
 	podsAlive int
+	// takesPods reports whether the Node was neither cordoned nor deleted when the clearing began.
+	takesPods bool
 	// clearingDeadline is when the deletes of Node and Machine stop waiting for cleared.
 	clearingDeadline time.Time
 	// deletedNode tells a postponed cordon that this reconcile has deleted the Node. The informer

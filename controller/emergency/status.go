@@ -1,6 +1,7 @@
 package emergency
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -112,6 +113,26 @@ func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Hold
 			away := condition
 			away.Type = v1alpha1.ConditionHostAway
 			meta.SetStatusCondition(&status.Conditions, away)
+		}
+	})
+}
+
+// storeUnexplained keeps hostprobe.Verdict.Unexplained in the condition AwaitingProgress, so that a
+// host that has joined and is not merely off gets reported.
+func (r *Reconciler) storeUnexplained(ctx context.Context, s *scope, message string) error {
+	const kind = v1alpha1.ConditionAwaitingProgress
+	if s.steps.NodeName == "" {
+		message = ""
+	}
+	if shown := cmp.Or(meta.FindStatusCondition(s.sm.Status.Conditions, kind), &metav1.Condition{}); shown.Message == message {
+		return nil
+	}
+	return r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+		meta.RemoveStatusCondition(&status.Conditions, kind)
+		if message != "" {
+			meta.SetStatusCondition(&status.Conditions, metav1.Condition{
+				Type: kind, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonHostAway, Message: message, ObservedGeneration: s.sm.Generation,
+			})
 		}
 	})
 }

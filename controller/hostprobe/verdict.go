@@ -3,6 +3,8 @@ package hostprobe
 import (
 	"context"
 	"fmt"
+	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // Verdict is what is known about a host.
@@ -24,8 +27,8 @@ type Verdict struct {
 	// Waiting is the message of the condition HostAway. It is empty if the Machine may be created or
 	// deleted, because the host answers or is given up.
 	Waiting string
-	// Address is the host:port at which an existing Machine's host does not answer, or empty.
-	Address string
+	// Unexplained has cause and remedy if an existing Machine waits for a host that is not merely off.
+	Unexplained string
 	// Silent reports whether the Node's kubelet does not report either, so that its pods can be
 	// released.
 	Silent bool
@@ -47,7 +50,7 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 		ctrl.LoggerFrom(ctx).Info("Abandoning a host that does not answer", "address", address)
 		return Verdict{GivenUp: true}, nil
 	}
-	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address), Address: address}
+	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address), Unexplained: unexplained(sm, machine, node, address)}
 	if node != nil && node.Silent {
 		verdict.Silent, verdict.Off = true, h.knownOff(sm, node.Since, now)
 		if node.UsesVolumes() && !verdict.Off && !node.OutOfService {
@@ -55,6 +58,29 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 		}
 	}
 	return verdict, nil
+}
+
+// unexplained returns Verdict.Unexplained for a host that does not answer at the address.
+func unexplained(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, address string) string {
+	edit := fmt.Sprintf("kubectl -n %s edit remotemachine %s", machine.GetNamespace(), capi.InfrastructureName(machine))
+	switch {
+	case isPrevious(sm, machine, address):
+		return "The address in spec.infrastructureSpec has changed, but the Machine waits for the previous host " + address + ", which does not answer over SSH. " +
+			"Switch that host on, abandon it with the command in the condition HostAway, or set the new address in the RemoteMachine too: " + edit
+	case node != nil && !node.Silent:
+		return "Host " + address + " cannot be cleaned: its kubelet reports, but it does not answer over SSH. " +
+			"Check its SSH server and its firewall. If the host has a new address, set it in spec.infrastructureSpec and in the RemoteMachine: " + edit
+	}
+	return ""
+}
+
+// isPrevious reports whether the spec has named another address since the Machine was created, and
+// the RemoteMachine has not been corrected to it.
+func isPrevious(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) bool {
+	host, port, _ := net.SplitHostPort(address)
+	number, _ := strconv.Atoi(port)
+	first, wanted := machine.GetAnnotations()[v1alpha1.AddressAnnotation], k0smotron.AddressOf(sm)
+	return first != "" && first != wanted && k0smotron.CanonicalAddress(host, number) != wanted
 }
 
 // knownOff reports whether a user has confirmed that the host is off, or AssumeOffAfter is over. A
@@ -86,7 +112,8 @@ func givenUp(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, 
 // waitingToDelete returns the message of the condition HostAway for a Machine that has to be
 // deleted.
 func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) string {
-	return fmt.Sprintf("Host %s does not answer over SSH, so Machine %s stays until it does, for %d days at most. If the address is wrong, correct it in %s %s. "+
+	return fmt.Sprintf("Host %s does not answer over SSH, so Machine %s stays until it does, or for %d days. That time can start again if its Node is Ready. "+
+		"If the address is wrong, correct it in %s %s. "+
 		"To abandon the host with k0s on it: kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot",
 		address, machine.GetName(), int(AbandonDelay/(24*time.Hour)), sm.Spec.InfrastructureSpec.Kind, capi.InfrastructureName(machine),
 		sm.Namespace, sm.Name, v1alpha1.AbandonAnnotation, machine.GetUID())

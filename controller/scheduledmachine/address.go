@@ -1,16 +1,10 @@
 package scheduledmachine
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
-	"net/netip"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -25,36 +19,12 @@ import (
 // addressCheckInterval is the requeue interval while another ScheduledMachine uses the host.
 const addressCheckInterval = 30 * time.Second
 
-// addressOf returns the SSH address in spec.infrastructureSpec, or "" if it has none.
-func addressOf(sm *v1alpha1.ScheduledMachine) string {
-	var spec struct {
-		Address string `json:"address"`
-		Port    int    `json:"port"`
-	}
-	if sm.Spec.InfrastructureSpec.Kind != "RemoteMachine" || json.Unmarshal(sm.Spec.InfrastructureSpec.Spec.Raw, &spec) != nil {
-		return ""
-	}
-	return canonicalAddress(spec.Address, spec.Port)
-}
-
 // loginAddress returns the address at which the provider itself logs in, or "".
 func loginAddress(infrastructure *unstructured.Unstructured) string {
 	if host, port, ok := k0smotron.SSHAddress(infrastructure); ok {
-		return canonicalAddress(host, port)
+		return k0smotron.CanonicalAddress(host, port)
 	}
 	return ""
-}
-
-// canonicalAddress returns one text for all spellings of an address. Names are not resolved.
-func canonicalAddress(host string, port int) string {
-	host = strings.ToLower(strings.Trim(strings.TrimSpace(host), "[]."))
-	if host == "" {
-		return ""
-	}
-	if ip, err := netip.ParseAddr(host); err == nil {
-		host = ip.Unmap().String()
-	}
-	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, 22)))
 }
 
 // awaitAddress waits while another ScheduledMachine uses the host, and sets the condition
@@ -68,7 +38,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 	handsOver := false
 	for i := range all.Items {
 		other := &all.Items[i]
-		if key(other) == key(s.sm) || addressOf(other) != address {
+		if key(other) == key(s.sm) || k0smotron.AddressOf(other) != address {
 			continue
 		}
 		uses, err := r.usesHost(ctx, s, other, address)
@@ -130,7 +100,7 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 		return false, withoutNames(ctx, err)
 	}
 	if host, port, _ := k0smotron.SSHAddress(object); sameTenant {
-		return canonicalAddress(host, port) == address, nil
+		return k0smotron.CanonicalAddress(host, port) == address, nil
 	}
 	first, recorded := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	provisioned, _ := capi.InfrastructureReady(machine)

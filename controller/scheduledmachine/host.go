@@ -2,12 +2,10 @@ package scheduledmachine
 
 import (
 	"context"
-	"fmt"
-	"net"
-	"strconv"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
@@ -36,26 +34,16 @@ func (s *scope) setHostAway() {
 	s.setWhileTrue(v1alpha1.ConditionHostAway, message != "", v1alpha1.ReasonHostAway, message)
 }
 
-// awaitsPreviousHost reports whether a Machine that has not joined waits for a host that the spec no
-// longer names. That host may never answer, so its being off does not explain the wait.
-func (s *scope) awaitsPreviousHost() bool {
-	host, port, err := net.SplitHostPort(s.host.Address)
-	if err != nil || !s.addressChanged || isSetUp(s.machine) {
-		return false
-	}
-	number, _ := strconv.Atoi(port)
-	return canonicalAddress(host, number) != addressOf(s.sm) // the RemoteMachine may have been corrected, too
-}
-
-// showPreviousHost puts the remedy for awaitsPreviousHost into Ready, and reports whether it has done
+// showUnexplainedSilence puts hostprobe.Verdict.Unexplained into Ready, and reports whether it has done
 // so. Another fault keeps its place in Ready.
-func (s *scope) showPreviousHost() bool {
-	if !s.awaitsPreviousHost() || s.takenOut() || s.paused() || status.ReadyFault(&s.sm.Status) != nil {
+func (s *scope) showUnexplainedSilence() bool {
+	ready := s.condition(v1alpha1.ConditionReady)
+	if s.host.Unexplained == "" || s.paused() || ready.status != metav1.ConditionFalse || status.ReadyFault(&s.sm.Status) != nil {
 		return false
 	}
-	message := fmt.Sprintf("The address in spec.infrastructureSpec has changed, but the Machine waits for the previous host %s, which does not answer over SSH. "+
-		"Switch that host on, or set the new address in the RemoteMachine too: kubectl -n %s edit remotemachine %s",
-		s.host.Address, s.sm.Namespace, capi.InfrastructureName(s.machine))
-	s.set(v1alpha1.ConditionReady, no(s.condition(v1alpha1.ConditionReady).reason, message))
+	if s.takenOut() && !isSetUp(s.machine) {
+		return false // nothing runs on the previous host, and no other one waits to join
+	}
+	s.set(v1alpha1.ConditionReady, no(ready.reason, s.host.Unexplained))
 	return true
 }

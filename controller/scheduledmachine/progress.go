@@ -16,7 +16,7 @@ func (s *scope) setAwaitingProgress() {
 	found := cmp.Or(s.agentFault(), s.unexplainedWait())
 	if s.showEarlierRefusal() {
 		found = no(v1alpha1.ReasonHostUnfit, s.condition(v1alpha1.ConditionReady).message)
-	} else if s.showPreviousHost() {
+	} else if s.showUnexplainedSilence() {
 		found = no(v1alpha1.ReasonHostAway, s.condition(v1alpha1.ConditionReady).message)
 	}
 	s.setWhileTrue(v1alpha1.ConditionAwaitingProgress, found != verdict{}, found.reason, found.message)

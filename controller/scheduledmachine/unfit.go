@@ -16,11 +16,11 @@ import (
 func (r *Reconciler) readAddressChange(_ context.Context, s *scope) (wait, error) {
 	if s.machine != nil && !isSetUp(s.machine) {
 		tried := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
-		s.addressChanged = tried != "" && tried != addressOf(s.sm)
+		s.addressChanged = tried != "" && tried != k0smotron.AddressOf(s.sm)
 	}
 	if !meta.IsStatusConditionTrue(s.sm.Status.Conditions, v1alpha1.ConditionHostUnfit) {
 		r.unfitAddresses.Delete(key(s.sm))
-	} else if unfit, _ := r.unfitAddresses.LoadOrStore(key(s.sm), addressOf(s.sm)); unfit != addressOf(s.sm) {
+	} else if unfit, _ := r.unfitAddresses.LoadOrStore(key(s.sm), k0smotron.AddressOf(s.sm)); unfit != k0smotron.AddressOf(s.sm) {
 		s.addressChanged = true
 	}
 	return wait{}, nil

@@ -111,7 +111,7 @@ func isSameHost(sm, other *v1alpha1.ScheduledMachine) bool {
 		return strings.ToLower(strings.ReplaceAll(spec.MACAddress, "-", ":"))
 	}
 	sameCard := other.Spec.WakeOnLAN != nil && card(other.Spec.WakeOnLAN) == card(sm.Spec.WakeOnLAN)
-	sameAddress := addressOf(sm) != "" && addressOf(other) == addressOf(sm)
+	sameAddress := k0smotron.AddressOf(sm) != "" && k0smotron.AddressOf(other) == k0smotron.AddressOf(sm)
 	return sameCard || sameAddress
 }
 

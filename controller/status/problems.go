@@ -112,10 +112,10 @@ func (m machine) describeWait(wait metav1.Condition) *Problem {
 	switch {
 	case wait.Reason == v1alpha1.ReasonHostUnfit:
 		return problem(wait.Reason, "does not join: "+withoutTimeOfDay(wait.Message), wait)
-	case wait.Reason == v1alpha1.ReasonHostAway:
-		return problem(wait.Reason, "does not join: its Machine waits for the host at its previous address", wait)
 	case m.is(v1alpha1.ConditionShuttingDown):
 		return isNotRemoved(wait)
+	case wait.Reason == v1alpha1.ReasonHostAway:
+		return problem(wait.Reason, "does not join: its Machine waits for the host at its previous address", wait)
 	case wait.Reason == v1alpha1.ReasonWaitingForInfrastructure:
 		return problem(wait.Reason, "does not join: "+wait.Message, wait) // this reason has many causes
 	}
@@ -140,7 +140,12 @@ func (m machine) stuckWithoutRecord() *Problem {
 func (m machine) stuckEmergency() *Problem {
 	removal, shutdown := m.status.RemovalUnderWay(), m.condition(v1alpha1.ConditionShuttingDown)
 	switch {
-	case removal == nil, m.is(v1alpha1.ConditionHostAway), shutdown.Reason == v1alpha1.ReasonPaused:
+	case removal == nil, shutdown.Reason == v1alpha1.ReasonPaused:
+		return nil
+	case m.is(v1alpha1.ConditionHostAway):
+		if wait := m.condition(v1alpha1.ConditionAwaitingProgress); wait.Reason == v1alpha1.ReasonHostAway && m.lasts(wait, ProgressTimeout) {
+			return isNotRemoved(wait)
+		}
 		return nil
 	case m.now.Sub(removal.ObservedAt.Time) < ProgressTimeout, !m.lasts(shutdown, ProgressTimeout):
 		return nil

@@ -81,3 +81,17 @@ func TestPreviousHost_IsNotReportedIfTheWaitIsExplained(t *testing.T) {
 		d.monitor().staysQuiet(time.Hour)
 	})
 }
+
+func TestPreviousHost_IsReportedAfterItHasJoined(t *testing.T) {
+	eachLent(t, "", map[string]string{"due": "", "closed": specClosed, "disabled": specDisabled, "kill switch": specKill}, func(_ *testing.T, d hostFixture, spec string) {
+		d.PowerOff()
+		d.spec(spec)
+		d.monitor().staysQuiet(time.Hour)
+		d.Move("ws-9")
+		d.correctAddress()
+		d.monitor().awaitAlert(30 * time.Minute)
+		d.correctRemoteMachine()
+		d.w.Pass(6 * time.Minute)
+		d.monitor().staysQuiet(time.Hour)
+	})
+}

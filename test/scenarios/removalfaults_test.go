@@ -119,3 +119,15 @@ func TestRemoval_RestartsItsDeadlineAfterAPause(t *testing.T) {
 		require.WithinDuration(t, time.Now(), d.Condition("ShuttingDown").LastTransitionTime.Time, time.Minute)
 	})
 }
+
+func TestRemoval_RetriesForcedDeletes(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
+		d.pauseCluster(true)
+		repair := d.answer("delete Pod", webhookFails)
+		d.request()
+		d.w.Pass(20 * time.Second)
+		d.requireEvents(1, v1alpha1.ReasonEmergencyReclaim)
+		repair()
+		d.w.Await("the pods are gone", 3*time.Second, func() bool { return len(d.Pods()) == 0 })
+	})
+}

@@ -1,4 +1,4 @@
-package scheduledmachine
+package k0smotron
 
 import (
 	"testing"
@@ -17,6 +17,6 @@ func TestAddress_IgnoresSpelling(t *testing.T) {
 	} {
 		sm := &v1alpha1.ScheduledMachine{}
 		sm.Spec.InfrastructureSpec.Kind, sm.Spec.InfrastructureSpec.Spec.Raw = "RemoteMachine", []byte(spec)
-		require.Equal(t, want, addressOf(sm))
+		require.Equal(t, want, AddressOf(sm))
 	}
 }
