@@ -66,7 +66,7 @@ func (h *Host) evaluateSchedule(now time.Time) {
 	}
 	if at, ok := next(now); ok {
 		g.turns = at
-		h.w.loop.At(at, h.checkGreen)
+		h.w.loop.At(at, func() { h.checkGreen(); h.checkHours() })
 	}
 }
 

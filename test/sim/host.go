@@ -90,6 +90,7 @@ type Host struct {
 	joins, reclaims int
 	beside, outside alarm
 	green           green
+	overdue         alarm
 }
 
 // Host returns a host. If there is none of that name, it adds one that has been on for a day.

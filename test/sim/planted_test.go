@@ -113,3 +113,14 @@ func TestPlantedFault_StatusIsNoLongerWritten(t *testing.T) {
 		require.Equal(t, sim.RuleGreen, w.Violations()[0].Rule)
 	})
 }
+
+func TestPlantedFault_PodsOutliveTheDrain(t *testing.T) {
+	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+		w.Allow(sim.RuleHours)
+		w.Lent("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"19"} })
+		w.Intercept(func(sim.Request) sim.Answer { return sim.Answer{Refuse: errors.New("connection refused")} })
+		w.Await("a rule is violated", 2*time.Hour, func() bool { return len(w.Violations()) > 0 })
+		require.Equal(t, sim.RuleHours, w.Violations()[0].Rule)
+		require.WithinDuration(t, sim.Monday().Add(71*time.Minute), time.Now(), time.Second)
+	})
+}

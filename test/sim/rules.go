@@ -27,11 +27,12 @@ const (
 	RuleOwnerFirst Rule = "no pod runs 5 s after the owner started a listed program, or 10 s during an outage"
 	RuleCleanBoot  Rule = "no pod runs 30 s after a boot outside the schedule"
 	RuleGreen      Rule = "a machine that is due and has taken no pods for three minutes is not Ready"
+	RuleHours      Rule = "a reachable Node has no workload pods a minute after its grace period and drain are over"
 )
 
 // Rules returns all of them.
 func Rules() []Rule {
-	return []Rule{RuleOneMachine, RuleHeldOut, RuleRecord, RuleNodeGone, RuleOneEvent, RuleOwnerFirst, RuleCleanBoot, RuleGreen}
+	return []Rule{RuleOneMachine, RuleHeldOut, RuleRecord, RuleNodeGone, RuleOneEvent, RuleOwnerFirst, RuleCleanBoot, RuleGreen, RuleHours}
 }
 
 // Allow keeps violations of the rules from failing the test.
@@ -106,6 +107,7 @@ func (h *Host) awaitPromise(start time.Time, check func()) {
 // check evaluates the rules about pods after each change of the host.
 func (h *Host) check() {
 	h.checkGreen()
+	h.checkHours()
 	pods, now := len(h.containers) > 0 && h.power == on, time.Now()
 	start := now
 	if h.node != nil && !h.agent.armed {
