@@ -19,6 +19,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
@@ -121,7 +122,10 @@ func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Hold
 // host that has joined and is not merely off gets reported.
 func (r *Reconciler) storeUnexplained(ctx context.Context, s *scope, message string) error {
 	const kind = v1alpha1.ConditionAwaitingProgress
-	if s.steps.NodeName == "" {
+	// A host that has slept between two probes restarts the deadline.
+	node := s.node(ctx)
+	hasChanged := node != nil && r.within(metav1.NewMicroTime(node.Since), 2*hostprobe.Interval)
+	if s.steps.NodeName == "" || hasChanged {
 		message = ""
 	}
 	if shown := cmp.Or(meta.FindStatusCondition(s.sm.Status.Conditions, kind), &metav1.Condition{}); shown.Message == message {

@@ -41,6 +41,9 @@ func (s *scope) showUnexplainedSilence() bool {
 	if s.host.Unexplained == "" || s.paused() || ready.status != metav1.ConditionFalse || status.ReadyFault(&s.sm.Status) != nil {
 		return false
 	}
+	if isSetUp(s.machine) && s.state() != leaving {
+		return false // the loan continues when the host wakes up
+	}
 	if s.takenOut() && !isSetUp(s.machine) {
 		return false // nothing runs on the previous host, and no other one waits to join
 	}

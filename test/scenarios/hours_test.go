@@ -132,3 +132,15 @@ func TestHostThatIsOff_IsNotReportedAtAnyMomentOfAShutdown(t *testing.T) {
 		})
 	}
 }
+
+func TestKillSwitch_DoesNotReportAHostThatWakesBetweenProbes(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
+		d.Move("ws-9")
+		d.spec(specKill)
+		for range 30 {
+			d.Sleep()
+			d.w.At(time.Now().Add(50*time.Second), d.PowerOn)
+			d.w.Always("it is not reported", 62*time.Second, func() bool { return blocked(d.Host) == "" })
+		}
+	})
+}

@@ -83,7 +83,7 @@ func TestPreviousHost_IsNotReportedIfTheWaitIsExplained(t *testing.T) {
 }
 
 func TestPreviousHost_IsReportedAfterItHasJoined(t *testing.T) {
-	eachLent(t, "", map[string]string{"due": "", "closed": specClosed, "disabled": specDisabled, "kill switch": specKill}, func(_ *testing.T, d hostFixture, spec string) {
+	eachLent(t, "", map[string]string{"closed": specClosed, "disabled": specDisabled, "kill switch": specKill}, func(_ *testing.T, d hostFixture, spec string) {
 		d.PowerOff()
 		d.spec(spec)
 		d.monitor().staysQuiet(time.Hour)
@@ -92,6 +92,14 @@ func TestPreviousHost_IsReportedAfterItHasJoined(t *testing.T) {
 		d.monitor().awaitAlert(30 * time.Minute)
 		d.correctRemoteMachine()
 		d.w.Pass(6 * time.Minute)
+		d.monitor().staysQuiet(time.Hour)
+	})
+}
+
+func TestPreviousHost_MaySleepDuringItsLoan(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
+		d.spec(specOtherHost)
+		d.Sleep()
 		d.monitor().staysQuiet(time.Hour)
 	})
 }
