@@ -89,12 +89,13 @@ func drawWindow(random *rand.Rand) (v1alpha1.Schedule, covers) {
 func drawWindows(random *rand.Rand) (v1alpha1.Schedule, covers) {
 	first, inFirst := drawWindow(random)
 	second, inSecond := drawWindow(random)
-	return v1alpha1.Schedule{Windows: []v1alpha1.Window{
-			{DaysOfWeek: first.DaysOfWeek, HoursOfDay: first.HoursOfDay},
-			{DaysOfWeek: second.DaysOfWeek, HoursOfDay: second.HoursOfDay},
-		}}, func(local time.Time) bool {
-			return inFirst(local) || inSecond(local)
-		}
+	windows := []v1alpha1.Window{
+		{DaysOfWeek: first.DaysOfWeek, HoursOfDay: first.HoursOfDay},
+		{DaysOfWeek: second.DaysOfWeek, HoursOfDay: second.HoursOfDay},
+	}
+	return v1alpha1.Schedule{Windows: windows}, func(local time.Time) bool {
+		return inFirst(local) || inSecond(local)
+	}
 }
 
 // drawExcept adds ten ranges of up to three excepted dates to the schedule of draw.
