@@ -15,7 +15,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // Verdict is what is known about a host.
@@ -79,8 +78,8 @@ func unexplained(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructur
 func isPrevious(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) bool {
 	host, port, _ := net.SplitHostPort(address)
 	number, _ := strconv.Atoi(port)
-	first, wanted := machine.GetAnnotations()[v1alpha1.AddressAnnotation], k0smotron.AddressOf(sm)
-	return first != "" && first != wanted && k0smotron.CanonicalAddress(host, number) != wanted
+	first, wanted := machine.GetAnnotations()[v1alpha1.AddressAnnotation], AddressOf(sm)
+	return first != "" && first != wanted && CanonicalAddress(host, number) != wanted
 }
 
 // knownOff reports whether a user has confirmed that the host is off, or AssumeOffAfter is over. A

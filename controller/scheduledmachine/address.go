@@ -13,6 +13,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -22,7 +23,7 @@ const addressCheckInterval = 30 * time.Second
 // loginAddress returns the address at which the provider itself logs in, or "".
 func loginAddress(infrastructure *unstructured.Unstructured) string {
 	if host, port, ok := k0smotron.SSHAddress(infrastructure); ok {
-		return k0smotron.CanonicalAddress(host, port)
+		return hostprobe.CanonicalAddress(host, port)
 	}
 	return ""
 }
@@ -38,7 +39,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 	handsOver := false
 	for i := range all.Items {
 		other := &all.Items[i]
-		if key(other) == key(s.sm) || k0smotron.AddressOf(other) != address {
+		if key(other) == key(s.sm) || hostprobe.AddressOf(other) != address {
 			continue
 		}
 		uses, err := r.usesHost(ctx, s, other, address)
@@ -100,7 +101,7 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 		return false, withoutNames(ctx, err)
 	}
 	if host, port, _ := k0smotron.SSHAddress(object); sameTenant {
-		return k0smotron.CanonicalAddress(host, port) == address, nil
+		return hostprobe.CanonicalAddress(host, port) == address, nil
 	}
 	first, recorded := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	provisioned, _ := capi.InfrastructureReady(machine)

@@ -11,6 +11,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/repair"
 )
@@ -102,12 +103,12 @@ func (r *Reconciler) replaceBrokenMachine(ctx context.Context, s *scope) (wait, 
 // former address.
 func (r *Reconciler) replaceMovedMachine(ctx context.Context, s *scope) (wait, error) {
 	former := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
-	if former == "" || former == k0smotron.AddressOf(s.sm) || s.child == nil {
+	if former == "" || former == hostprobe.AddressOf(s.sm) || s.child == nil {
 		return wait{}, nil
 	}
 	others, err := childcluster.MachinesOf(ctx, r.Client, childcluster.Key(s.sm))
 	for _, other := range others {
-		if meta.IsStatusConditionTrue(other.Status.Conditions, v1alpha1.ConditionAddressInUse) && k0smotron.AddressOf(other) == former {
+		if meta.IsStatusConditionTrue(other.Status.Conditions, v1alpha1.ConditionAddressInUse) && hostprobe.AddressOf(other) == former {
 			return r.beginReplacement(ctx, s, v1alpha1.ReasonAddressInUse, "The machine has joined at an address that now belongs to "+other.Name, "No action is needed")
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
@@ -16,11 +17,11 @@ import (
 func (r *Reconciler) readAddressChange(_ context.Context, s *scope) (wait, error) {
 	if s.machine != nil && !isSetUp(s.machine) {
 		tried := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
-		s.addressChanged = tried != "" && tried != k0smotron.AddressOf(s.sm)
+		s.addressChanged = tried != "" && tried != hostprobe.AddressOf(s.sm)
 	}
 	if !meta.IsStatusConditionTrue(s.sm.Status.Conditions, v1alpha1.ConditionHostUnfit) {
 		r.unfitAddresses.Delete(key(s.sm))
-	} else if unfit, _ := r.unfitAddresses.LoadOrStore(key(s.sm), k0smotron.AddressOf(s.sm)); unfit != k0smotron.AddressOf(s.sm) {
+	} else if unfit, _ := r.unfitAddresses.LoadOrStore(key(s.sm), hostprobe.AddressOf(s.sm)); unfit != hostprobe.AddressOf(s.sm) {
 		s.addressChanged = true
 	}
 	return wait{}, nil

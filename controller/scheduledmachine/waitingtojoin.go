@@ -9,7 +9,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
@@ -54,7 +54,7 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
 		return away, err
 	}
-	if address := k0smotron.AddressOf(s.sm); address != "" {
+	if address := hostprobe.AddressOf(s.sm); address != "" {
 		if _, busy := r.creating.LoadOrStore(address, true); busy {
 			inUse := s.keep(v1alpha1.ConditionAddressInUse)
 			return wait{reason: inUse.reason, message: cmp.Or(inUse.message, creatingMessage), until: s.after(time.Second)}, nil

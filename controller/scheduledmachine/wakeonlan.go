@@ -13,6 +13,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/waking"
 )
@@ -111,7 +112,7 @@ func isSameHost(sm, other *v1alpha1.ScheduledMachine) bool {
 		return strings.ToLower(strings.ReplaceAll(spec.MACAddress, "-", ":"))
 	}
 	sameCard := other.Spec.WakeOnLAN != nil && card(other.Spec.WakeOnLAN) == card(sm.Spec.WakeOnLAN)
-	sameAddress := k0smotron.AddressOf(sm) != "" && k0smotron.AddressOf(other) == k0smotron.AddressOf(sm)
+	sameAddress := hostprobe.AddressOf(sm) != "" && hostprobe.AddressOf(other) == hostprobe.AddressOf(sm)
 	return sameCard || sameAddress
 }
 

@@ -1,4 +1,4 @@
-package k0smotron
+package hostprobe
 
 import (
 	"testing"

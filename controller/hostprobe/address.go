@@ -1,4 +1,4 @@
-package k0smotron
+package hostprobe
 
 import (
 	"cmp"
@@ -32,5 +32,5 @@ func CanonicalAddress(host string, port int) string {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		host = ip.Unmap().String()
 	}
-	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, defaultSSHPort)))
+	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, sshPort)))
 }
