@@ -266,6 +266,7 @@ func armed(t *testing.T, change ...func(*agent)) *agent {
 	a.see(node.Present)
 	a.await(Armed)
 	require.Eventually(t, func() bool { return a.annotation(reclaim.AnnotationAgentState) != "" }, waitTimeout, time.Millisecond)
+	a.turn() // the loop sets the status line after it has started the write
 	return a
 }
 
