@@ -20,8 +20,9 @@ type FS struct {
 	vantage match.Vantage
 
 	mu sync.Mutex
-	// blocked has the processes whose arguments an abandoned worker is reading.
-	blocked map[int]bool
+	// blocked counts, by PID, the abandoned workers that have not ended. A process can have several,
+	// because a worker that is only slow is abandoned, too.
+	blocked map[int]int
 }
 
 // Open opens the /proc that is mounted at root. self is the agent's own PID in it.
@@ -30,7 +31,7 @@ func Open(root string, self int) (*FS, error) {
 	if err != nil {
 		return nil, err
 	}
-	fs := &FS{root: root, proc: proc, self: self, blocked: map[int]bool{}}
+	fs := &FS{root: root, proc: proc, self: self, blocked: map[int]int{}}
 	if first, err := proc.Proc(1); err == nil {
 		cgroups, _ := first.Cgroups() // without them, paths are taken as absolute
 		fs.vantage = match.NewVantage(cgroups)

@@ -5,7 +5,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -16,25 +18,75 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
-// impatientReader returns a Reader with a short timeout, and counts its abandoned reads by PID. On
-// a busy machine it also abandons reads that would return.
-func impatientReader(t *testing.T, fs *FS) (*Reader, map[int]int) {
-	blocked := map[int]int{}
-	r := fs.NewReader(clock.RealClock{}, 5*time.Millisecond, func(pid int) { blocked[pid]++ })
+// manualClock is a clock whose timers fire only when the test sends to ticks.
+type manualClock struct {
+	clock.Clock
+	ticks chan time.Time
+}
+
+func (c manualClock) NewTimer(time.Duration) clock.Timer { return c }
+func (c manualClock) C() <-chan time.Time                { return c.ticks }
+func (manualClock) Reset(time.Duration) bool             { return true }
+func (manualClock) Stop() bool                           { return true }
+
+// manualReader is a Reader whose reads time out only in abandon. With a real timeout, a busy machine
+// would also abandon reads that do not block.
+type manualReader struct {
+	*Reader
+	t                *testing.T
+	ticks            chan time.Time
+	abandoned, found chan int
+}
+
+func newManualReader(t *testing.T, fs *FS) *manualReader {
+	r := &manualReader{t: t, ticks: make(chan time.Time), abandoned: make(chan int), found: make(chan int, 1)}
+	r.Reader = fs.NewReader(manualClock{ticks: r.ticks}, time.Second, func(pid int) { r.abandoned <- pid })
 	t.Cleanup(r.Close)
-	return r, blocked
+	return r
 }
 
-// awaitSweep sweeps until it finds the arguments com.example.Main in the process with that PID.
-func awaitSweep(t *testing.T, r *Reader, pid int) {
-	t.Helper()
-	require.Eventually(t, func() bool { return sweep(t, r, substrings("com.example.Main")) == pid }, time.Minute, time.Millisecond)
+func (r *manualReader) startSweep(m *match.Matcher) {
+	go func() { r.found <- sweep(r.t, r.Reader, m) }()
 }
 
-// awaitBlocked waits until n reads are blocked. Those that were only slow return in the meantime.
-func awaitBlocked(t *testing.T, fs *FS, n int) {
+// abandon fires the timer until the read in progress is abandoned, and returns the reported PID.
+func (r *manualReader) abandon() int {
+	r.t.Helper()
+	for deadline := time.After(time.Minute); ; {
+		select {
+		case r.ticks <- time.Time{}:
+		case pid := <-r.abandoned:
+			return pid
+		case <-deadline:
+			r.t.Fatal("the read is not abandoned")
+		}
+	}
+}
+
+// result waits for the sweep, which must not block or report a further process.
+func (r *manualReader) result() (pid int) {
+	r.t.Helper()
+	select {
+	case pid = <-r.found:
+	case <-time.After(time.Minute):
+		r.t.Fatal("the sweep does not end")
+	}
+	return pid
+}
+
+// awaitRead waits until a worker has opened the blocking arguments of a process. The read returns
+// when the file is closed.
+func awaitRead(t *testing.T, tree proctest.Tree, pid int) *os.File {
 	t.Helper()
-	require.Eventually(t, func() bool { return fs.Blocked() == n }, time.Minute, time.Millisecond)
+	w, err := os.OpenFile(filepath.Join(tree.Root, strconv.Itoa(pid), "cmdline"), os.O_WRONLY, 0)
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = w.Close() })
+	return w
+}
+
+func awaitUnblocked(t *testing.T, fs *FS) {
+	t.Helper()
+	require.Eventually(t, func() bool { return fs.Blocked() == 0 }, time.Minute, time.Millisecond)
 }
 
 func TestCase19_AReadThatBlocks(t *testing.T) {
@@ -43,15 +95,17 @@ func TestCase19_AReadThatBlocks(t *testing.T) {
 	tree.Block(9, "cmdline")
 	tree.Add(10, proctest.Process{Comm: "java", Argv: []string{"java", "com.example.Main"}})
 	fs := open(t, tree.Root)
-	r, blocked := impatientReader(t, fs)
+	r := newManualReader(t, fs)
 
-	require.Equal(t, 10, sweep(t, r, match.New(reclaim.Config{MatchCommands: []string{"java"}, MatchArgvSubstrings: []string{"x"}})))
-	require.Empty(t, blocked, "names come before arguments")
-	require.Zero(t, sweep(t, r, substrings("no such thing")))
-	require.Equal(t, 1, blocked[9])
-	awaitSweep(t, r, 10)
-	require.Equal(t, 1, blocked[9], "reported once")
-	awaitBlocked(t, fs, 1)
+	r.startSweep(match.New(reclaim.Config{MatchCommands: []string{"java"}, MatchArgvSubstrings: []string{"x"}}))
+	require.Equal(t, 10, r.result(), "names come before arguments")
+	r.startSweep(substrings("no such thing"))
+	awaitRead(t, tree, 9)
+	require.Equal(t, 9, r.abandon())
+	require.Zero(t, r.result())
+	r.startSweep(substrings("com.example.Main"))
+	require.Equal(t, 10, r.result(), "process 9 is neither read nor reported again")
+	require.Equal(t, 1, fs.Blocked())
 }
 
 func TestCase19_NameMatchesWhileArgumentsBlock(t *testing.T) {
@@ -85,10 +139,16 @@ func TestCase50_ManyProcessesWhoseArgumentsBlock(t *testing.T) {
 	}
 	tree.Add(200, proctest.Process{Comm: "java", Argv: []string{"java", "com.example.Main"}})
 	fs := open(t, tree.Root)
-	r, _ := impatientReader(t, fs)
-	require.Zero(t, sweep(t, r, substrings("no such thing")))
-	awaitSweep(t, r, 200)
-	awaitBlocked(t, fs, 32)
+	r := newManualReader(t, fs)
+	r.startSweep(substrings("no such thing"))
+	for pid := 100; pid < 132; pid++ {
+		awaitRead(t, tree, pid)
+		require.Equal(t, pid, r.abandon())
+	}
+	require.Zero(t, r.result())
+	r.startSweep(substrings("com.example.Main"))
+	require.Equal(t, 200, r.result())
+	require.Equal(t, 32, fs.Blocked())
 }
 
 func TestReader_ReadsAProcessAgainOnceItsReadReturns(t *testing.T) {
@@ -96,16 +156,44 @@ func TestReader_ReadsAProcessAgainOnceItsReadReturns(t *testing.T) {
 	tree.Add(9, proctest.Process{Comm: "tool"})
 	tree.Block(9, "cmdline")
 	fs := open(t, tree.Root)
-	r, _ := impatientReader(t, fs)
-	require.Zero(t, sweep(t, r, substrings("x")))
-	awaitBlocked(t, fs, 1)
+	r := newManualReader(t, fs)
+	r.startSweep(substrings("x"))
+	w := awaitRead(t, tree, 9)
+	require.Equal(t, 9, r.abandon())
+	require.Zero(t, r.result())
+	require.Equal(t, 1, fs.Blocked())
 
-	w, err := os.OpenFile(filepath.Join(tree.Root, "9", "cmdline"), os.O_WRONLY, 0)
-	require.NoError(t, err)
-	_, err = w.WriteString("x")
+	_, err := w.WriteString("x")
 	require.NoError(t, err)
 	require.NoError(t, w.Close())
-	awaitBlocked(t, fs, 0)
+	awaitUnblocked(t, fs)
+}
+
+// Otherwise the next sweep would leave a further thread blocked in the same process.
+func TestReader_SkipsAProcessUntilAllAbandonedReadsReturn(t *testing.T) {
+	tree := proctest.NewTree(t)
+	tree.Add(9, proctest.Process{Comm: "tool"})
+	tree.Block(9, "cmdline")
+	fs := open(t, tree.Root)
+	first := newManualReader(t, fs)
+	first.startSweep(substrings("x"))
+	firstRead := awaitRead(t, tree, 9)
+	tree.Block(9, "cmdline") // another pipe, so that the reads return separately
+
+	synctest.Test(t, func(t *testing.T) { // returns when the second worker has ended
+		second := newManualReader(t, fs)
+		second.startSweep(substrings("x"))
+		secondRead := awaitRead(t, tree, 9)
+		require.Equal(t, 9, first.abandon())
+		require.Equal(t, 9, second.abandon())
+		require.Zero(t, second.result())
+		require.NoError(t, secondRead.Close())
+	})
+	require.Zero(t, first.result())
+	require.Equal(t, 1, fs.Blocked())
+
+	require.NoError(t, firstRead.Close())
+	awaitUnblocked(t, fs)
 }
 
 func TestReader_LimitsBlockedThreads(t *testing.T) {
@@ -113,7 +201,7 @@ func TestReader_LimitsBlockedThreads(t *testing.T) {
 	tree.Add(10, proctest.Process{Comm: "java", Argv: []string{"java"}})
 	fs := open(t, tree.Root)
 	for pid := range maxBlocked {
-		fs.setBlocked(1000+pid, true)
+		fs.addBlocked(1000+pid, 1)
 	}
 	r := reader(t, fs)
 	require.Zero(t, sweep(t, r, substrings("java")))

@@ -57,7 +57,7 @@ func (fs *FS) startWorker() *worker {
 			}
 			w.answers <- a
 		}
-		fs.setBlocked(w.blockedPID, false)
+		fs.addBlocked(w.blockedPID, -1)
 	}()
 	return w
 }
@@ -90,7 +90,7 @@ func (r *Reader) search(ctx context.Context, pids []int, wanted func(cmdline []b
 		}
 		if last < int64(len(pids)) && w.reading.CompareAndSwap(last, abandoned) {
 			w.blockedPID = pids[last]
-			r.fs.setBlocked(w.blockedPID, true) // must come first, because the worker clears it when it ends
+			r.fs.addBlocked(w.blockedPID, 1) // must come first, because the worker subtracts it when it ends
 			r.endWorker()
 			r.blocked(w.blockedPID)
 			return answer{index: int(last), err: ErrBlocked}
@@ -110,15 +110,14 @@ func (r *Reader) endWorker() {
 func (fs *FS) readable(pid int) bool {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	return !fs.blocked[pid] && len(fs.blocked) < maxBlocked
+	return fs.blocked[pid] == 0 && len(fs.blocked) < maxBlocked
 }
 
-func (fs *FS) setBlocked(pid int, blocked bool) {
+func (fs *FS) addBlocked(pid, workers int) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	if blocked {
-		fs.blocked[pid] = true
-	} else {
+	fs.blocked[pid] += workers
+	if fs.blocked[pid] <= 0 {
 		delete(fs.blocked, pid)
 	}
 }
