@@ -4,7 +4,7 @@ module 5spot.finos.org/node-reclaim/tools/release
 
 go 1.26.0
 
-toolchain go1.27.3
+toolchain go1.27.5
 
 tool (
 	github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
