@@ -4,8 +4,10 @@ import (
 	"archive/zip"
 	"io/fs"
 	"math/rand/v2"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,15 +15,27 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// embeddedArchive returns the zip file in the source of time/tzdata. GOROOT/lib/time has the same
+// file, but some distributions package Go without that directory.
+func embeddedArchive(t *testing.T) *zip.Reader {
+	t.Helper()
+	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
+	require.NoError(t, err)
+	source, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "src/time/tzdata/zzipdata.go"))
+	require.NoError(t, err)
+	_, literal, _ := strings.Cut(string(source), "const zipdata =")
+	data, err := strconv.Unquote(strings.TrimSpace(literal))
+	require.NoError(t, err, "time/tzdata does not declare zipdata as one string")
+	archive, err := zip.NewReader(strings.NewReader(data), int64(len(data)))
+	require.NoError(t, err)
+	return archive
+}
+
 // zonesOfGo returns the zones that time/tzdata embeds in the controller. Unlike the files of most
 // systems, they describe the coming years by a rule instead of a list.
 func zonesOfGo(t *testing.T) (zones []*time.Location) {
 	t.Helper()
-	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
-	require.NoError(t, err)
-	archive, err := zip.OpenReader(filepath.Join(strings.TrimSpace(string(root)), "lib", "time", "zoneinfo.zip"))
-	require.NoError(t, err)
-	defer archive.Close()
+	archive := embeddedArchive(t)
 	for _, file := range archive.File {
 		data, err := fs.ReadFile(archive, file.Name)
 		require.NoError(t, err)
