@@ -1,6 +1,8 @@
 package main
 
 import (
+	"archive/tar"
+	"errors"
 	"io"
 	"maps"
 	"os"
@@ -75,6 +77,30 @@ func TestNewerZones_RefusesAFileThatIsNoZone(t *testing.T) {
 	dir["CET"] = textFile("text")
 	if _, err := newerZones(dir, goWith("2025c"), io.Discard); err == nil {
 		t.Error("the file was accepted")
+	}
+}
+
+// The controller does not run as root, and silently uses Go's rules for a zone that it cannot read.
+func TestImage_ZonesAreReadableByEveryUser(t *testing.T) {
+	rules := zones{"2026f", map[string][]byte{"Canada/Pacific": zoneFile("MST").Data}}
+	image, err := description{zones: rules}.image(binary{"amd64", "go.mod"})
+	check(t, err)
+	got, archive := map[string]os.FileMode{}, tar.NewReader(mutate.Extract(image))
+	for {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		check(t, err)
+		got[strings.TrimSuffix(header.Name, "/")] = header.FileInfo().Mode()
+	}
+	const directory = os.ModeDir | 0o755
+	want := map[string]os.FileMode{
+		"go.mod": 0o755, "usr": directory, "usr/share": directory, zoneDir: directory,
+		zoneDir + "/Canada": directory, zoneDir + "/Canada/Pacific": 0o644,
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("got the modes %v, want %v", got, want)
 	}
 }
 
