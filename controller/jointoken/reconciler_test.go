@@ -11,9 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -124,4 +127,50 @@ func TestReconcile_FollowsACorrectedKubeconfig(t *testing.T) {
 		reconcile()
 		require.Error(t, child.Get(t.Context(), client.ObjectKeyFromObject(secret), secret), name)
 	}
+}
+
+// deliverUpdate passes a change of a ScheduledMachine through the controller's watches, and
+// reconciles what they enqueue.
+func deliverUpdate(t *testing.T, r *Reconciler, old, edited *v1alpha1.ScheduledMachine) {
+	t.Helper()
+	queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[ctrl.Request]())
+	defer queue.ShutDown()
+	update := event.UpdateEvent{ObjectOld: old, ObjectNew: edited}
+	for _, watch := range r.Controller().Watches {
+		if _, watched := watch.Object.(*v1alpha1.ScheduledMachine); watched && predicate.And(watch.Predicates...).Update(update) {
+			watch.Handler.Update(t.Context(), update, queue)
+		}
+	}
+	for queue.Len() > 0 {
+		request, _ := queue.Get()
+		_, err := r.Reconcile(t.Context(), request)
+		require.NoError(t, err)
+	}
+}
+
+// In the wrong cluster the token seems to be revoked, so no requeue would notice the correction.
+func TestController_RevokesTokenWhenTheKubeconfigIsEdited(t *testing.T) {
+	sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1", Generation: 1}}
+	sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1alpha1.SecretKeyReference{Name: "wrong"}
+	edited := sm.DeepCopy()
+	edited.Generation, edited.Spec.KubeconfigSecretRef.Name = 2, "right"
+	machine, data := capi.Machine(sm, capi.V1Beta2), cached(t, "abc123.0123456789abcdef")
+	machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": sm.Name}}
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
+	wrong, right, children := fake.NewFakeClient(), fake.NewFakeClient(secret), childcluster.NewFake()
+	children.Connect(childcluster.Key(sm), childcluster.FakeReader(wrong), wrong)
+	children.Connect(childcluster.Key(edited), childcluster.FakeReader(right), right)
+	now := time.Now()
+	r := &Reconciler{Client: apiserver.With(sm, machine, data), Children: children.Cache, Version: capi.V1Beta2, Now: func() time.Time { return now }}
+	for _, requeue := range []time.Duration{retryInterval, 0} {
+		result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(sm)})
+		require.NoError(t, err)
+		require.Equal(t, requeue, result.RequeueAfter)
+		now = now.Add(olderNodeDelay)
+	}
+	require.NoError(t, right.Get(t.Context(), client.ObjectKeyFromObject(secret), secret))
+
+	r.Client = apiserver.With(edited, machine, data)
+	deliverUpdate(t, r, sm, edited)
+	require.Error(t, right.Get(t.Context(), client.ObjectKeyFromObject(secret), secret), "the token is still valid")
 }
