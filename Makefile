@@ -38,7 +38,7 @@ BIN ?= bin
 absolute_bin = "$$(realpath -m '$(BIN)')"
 # -buildvcs also records tags, so the same commit would give other bytes once it is tagged.
 build_info = version=$(VERSION) commit=$(shell git rev-parse HEAD 2>/dev/null) \
-  date=$(shell TZ=UTC git log -1 --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%cd 2>/dev/null)
+  date=$(shell TZ=UTC git log -1 --no-show-signature --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%cd 2>/dev/null)
 go_build = CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags '-s -w $(build_info:%=-X 5spot.finos.org/node-reclaim/internal/version.%)'
 build-agent: ## Build only the agent
 build-agent: PROGRAM := 5spot-reclaim-agent

@@ -136,6 +136,20 @@ asks_for_a_clone() {
   hack/need-clone.sh
 }
 
+@test "the date of a signed commit is read without its signature" {
+  type -P git || cannot "needs git"
+  unset "${!GIT_@}"
+  export GIT_CONFIG_GLOBAL=/dev/null
+  stub go ''
+  stub gpg 'cat >/dev/null; echo "-----BEGIN PGP SIGNATURE-----"; printf "gpg: signed\n[GNUPG:] SIG_CREATED \n" >&2'
+  git init
+  git config log.showSignature true
+  GIT_COMMITTER_DATE=2026-11-03T12:00:00Z git -c user.name=test -c user.email=test@example.org commit -S --allow-empty --message=test
+  run -0 make build-agent
+  [[ $(calls go) == *version.date=2026-11-03T12:00:00Z* ]]
+  run -1 grep -v -e --no-show-signature <(grep -r 'git log' hack)
+}
+
 @test "only the controller's image gets time zone rules, from TZDIR if it is set" {
   stub go ''
   run -0 make image-agent

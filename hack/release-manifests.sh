@@ -15,7 +15,7 @@ if [[ ! $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]]; then
   exit 1
 fi
 hack/need.sh jq
-SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
+SOURCE_DATE_EPOCH=$(git log -1 --no-show-signature --format=%ct)
 export SOURCE_DATE_EPOCH
 mkdir -p "$out"
 

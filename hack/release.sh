@@ -35,7 +35,7 @@ hack/need.sh jq
 # Programs and images are built with the toolchain of tools/release, whatever version the developer
 # has.
 toolchain=$(sed -n 's/^toolchain //p' tools/release/go.mod)
-SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
+SOURCE_DATE_EPOCH=$(git log -1 --no-show-signature --format=%ct)
 export SOURCE_DATE_EPOCH
 # The database of govulncheck, as a Go module. docs/guides/install.md explains how to move this pin.
 vulndb=golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018
