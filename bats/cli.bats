@@ -272,7 +272,7 @@ while_pausing() {
   own idea
   config "match_commands = ['$OWN']"
   start "$OWN"
-  stub kubectl 'echo $$ >"${0%/*}/kubectl.pid"; exec sleep 600'
+  stub kubectl 'trap "" TERM; echo $$ >"${0%/*}/kubectl.pid"; exec sleep 600'
   touch "$BATS_TEST_TMPDIR/kubeconfig"
   mkdir "$BATS_TEST_TMPDIR/tmp"
   while_writing() {
@@ -283,6 +283,6 @@ while_pausing() {
   }
   ended_by TERM while_writing
   [ "$status" -eq 143 ]
-  eventually gone "$(<"$BATS_TEST_TMPDIR/bin/kubectl.pid")"
+  gone "$(<"$BATS_TEST_TMPDIR/bin/kubectl.pid")"
   [ -z "$(ls -A "$BATS_TEST_TMPDIR/tmp")" ]
 }

@@ -20,6 +20,7 @@ teardown_file() {
 }
 
 setup() {
+  patient
   PIDS=()
   [[ -e $CLUSTER/ready ]] || cannot "no control plane: $(<"$CLUSTER/log")"
   PATH=$CLUSTER:$PATH

@@ -202,3 +202,12 @@ answers() {
   TMPDIR=$BATS_TEST_TMPDIR/tmp watch
   [ -z "$(ls -A "$BATS_TEST_TMPDIR/tmp")" ]
 }
+
+@test "a reporter that misses a signal does not hold up the request" {
+  run -0 timeout -s KILL 120 bash -c 'source "$1"; ready=$2
+    report_state() { [[ -e $ready ]] || { trap "trap exit TERM" TERM && : >"$ready"; }; }
+    pause() { sleep 0.01; }
+    start_reporter
+    until [[ -e $ready ]]; do pause; done
+    stop_reporter' - "$TOOL" "$BATS_TEST_TMPDIR/ready"
+}

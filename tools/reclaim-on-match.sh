@@ -670,11 +670,7 @@ KUBECTL=(kubectl)
 # Otherwise a slow admission webhook would make every attempt fail.
 kube() {
   "${KUBECTL[@]}" --kubeconfig="$kubeconfig" --cache-dir="$scratch/cache" --request-timeout=40s "$@" >"$scratch/out" 2>"$scratch/err" &
-  child=$!
-  wait "$child"
-  local status=$?
-  child=''
-  return "$status"
+  wait $!
 }
 
 readonly NODE_FIELDS="{.metadata.resourceVersion} {.metadata.uid} {.metadata.annotations.${PREFIX//./\\.}-requested}"
@@ -759,7 +755,7 @@ start_reporter() {
   (
     child='' scratch=''
     trap clean_up EXIT
-    trap exit HUP TERM
+    trap 'trap "" HUP TERM; exit' HUP TERM
     trap : PIPE # as in prepare
     make_scratch
     while lives $$; do
@@ -776,10 +772,10 @@ start_reporter() {
   reporter=$!
 }
 
+# stop_reporter repeats the signal, because bash can lose one, for example in a subshell that is starting.
 stop_reporter() {
   [[ -n $reporter ]] || return 0
-  kill "$reporter" 2>/dev/null
-  wait "$reporter"
+  while [[ $(jobs -pr) == "$reporter" ]] && kill "$reporter" 2>/dev/null; do pause 5; done
   reporter=''
 }
 
@@ -876,11 +872,16 @@ child='' reporter='' scratch=''
 
 make_scratch() { scratch=$(mktemp -d) || die "$CANNOT_WRITE" "no temporary directory for kubectl; set TMPDIR to one that can be written"; }
 
+# clean_up waits for kubectl, the only job besides the reporter, because it would create its cache again.
+# One that is just starting can miss a SIGTERM.
 clean_up() {
+  local job
+  trap '' HUP INT TERM
   stop_reporter
-  [[ -z $child ]] || kill "$child" 2>/dev/null
+  [[ -z $child ]] || kill -KILL "$child"
+  for job in $(jobs -pr); do kill -KILL "$job" && wait "$job"; done
   [[ -z $scratch ]] || rm -rf -- "$scratch"
-}
+} 2>/dev/null
 
 prepare() {
   trap clean_up EXIT
