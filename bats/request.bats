@@ -128,7 +128,31 @@ answers() {
   [[ $stderr == *'reclaim-on-match: Node ws-1: Error from server (Forbidden): nodes "ws-1" is forbidden' ]]
 }
 
-@test "the denial of an admission policy or webhook ends the tool, whatever its reason" {
+# write_quickly writes the request in virtual time, and sets WAITED to the seconds of its pauses.
+write_quickly() {
+  run --separate-stderr timeout 120 bash -c 'source "$1"; scratch=$2 node_name=ws-1 kubeconfig=k reason=r matched_at=t
+    unset SECONDS # makes it an ordinary variable
+    SECONDS=0 ms=0
+    pause() { SECONDS=$(((ms += $1) / 1000)); }
+    trap "echo \$SECONDS" EXIT
+    write_request' - "$TOOL" "$BATS_TEST_TMPDIR"
+  WAITED=$output
+}
+
+@test "a policy or webhook that briefly cannot decide does not end the tool, also after an outage" {
+  local away='echo "Unable to connect to the server: EOF" >&2; exit 1' no='echo "$ERROR" >&2; exit 1' series=()
+  for _ in {1..25}; do series+=("$away"); done
+  answers "${series[@]}" "$no" "$no" "$no" "$no" "$no" "$no" "$no" 'echo 7 uid-1'
+  for error in 'The nodes "ws-1" is invalid: : ValidatingAdmissionPolicy p denied request: no params found' \
+    'Error from server: admission webhook "w" denied the request: busy'; do
+    rm -f "$BATS_TEST_TMPDIR/bin/kubectl.calls"
+    ERROR=$error write_quickly
+    [ "$status" -eq 0 ]
+    [ -n "$(written)" ]
+  done
+}
+
+@test "a lasting denial of an admission policy or webhook ends the tool within a minute, whatever its reason" {
   local policy="ValidatingAdmissionPolicy 'p' with binding 'b' denied request: frozen"
   local webhook='admission webhook "w" denied the request'
   answers 'printf "Warning: old\n%s\n" "$ERROR" >&2; exit 1'
@@ -137,8 +161,10 @@ answers() {
     "Error from server (RequestEntityTooLarge): nodes \"ws-1\" is forbidden: $policy" \
     "Error from server (Frozen): $webhook: Frozen" "Error from server: $webhook: "$'\n\nrule:\n  frozen' \
     "error: You must be logged in to the server ($webhook: "$'\nfrozen)'; do
-    ERROR=$error run -5 timeout 120 "$TOOL" --once --config "$CONFIG" --node-name ws-1 --kubeconfig "$CONFIG"
-    [ "${lines[-1]}" = "reclaim-on-match: Node ws-1: ${error//$'\n'/ }" ]
+    ERROR=$error write_quickly
+    [ "$status" -eq 5 ]
+    ((WAITED >= 40 && WAITED <= 45))
+    [ "${stderr##*$'\n'}" = "reclaim-on-match: Node ws-1: ${error//$'\n'/ }" ]
   done
 }
 

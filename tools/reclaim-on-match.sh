@@ -15,7 +15,7 @@ readonly PF_KTHREAD=0x200000 PF_EXITING=0x4
 readonly STALL_SECONDS=2  # time without output after which a scan is abandoned
 readonly RETRY_SECONDS=60 # time after which pgrep and blocked processes are tried again
 readonly REASON_BYTES=256
-readonly REFUSALS=5
+readonly REFUSALS=5 ADMISSION_SECONDS=40
 readonly PATTERN_BYTES=64 # length of a substring that pgrep searches for; the rest is compared afterwards
 readonly RENEW_MS=45000   # the controller accepts a state for two minutes
 readonly LOCAL_BIN=/usr/local/bin
@@ -86,6 +86,7 @@ Limits
   A program that starts and exits between two scans is missed.
   The script's ancestors never match, so do not start it from a terminal inside a listed IDE.
   If the API server is unreachable, the script retries until it answers.
+  If an admission policy or webhook denies the request, the script retries for 40 seconds.
 
 Requires bash 4.4, coreutils and pgrep from procps. Without --dry-run, it also requires kubectl or
 k0s, whose "k0s kubectl" is used if kubectl is not on the PATH.
@@ -697,22 +698,32 @@ read_error() {
 }
 
 # refused reports whether the API server or kubectl has denied the request. Any other error (no
-# answer, conflict, overload) is temporary. An admission policy or webhook chooses the reason of its
-# denial, or gives none. kubectl prints the reason Invalid as "is invalid".
+# answer, conflict, overload) is temporary.
 refused() {
   [[ ! $1 =~ ^'Error from server ('(Conflict|TooManyRequests|InternalError|ServiceUnavailable|Timeout|ServerTimeout)\) ]] || return 1
-  [[ $1 =~ ^'The '.*' is invalid'|' denied '(the )?request ]] ||
+  from_admission "$1" ||
     [[ $1 =~ \((NotFound|Forbidden|BadRequest|Invalid)\)|'must be logged in'|'error loading config file'|'invalid configuration' ]]
 }
 
+# from_admission reports whether an error is that of an admission policy or webhook, which chooses its
+# reason or gives none. kubectl prints the reason Invalid as "is invalid".
+from_admission() { [[ $1 =~ ^'The '.*' is invalid'|' denied '(the )?request ]]; }
+
 # write_request retries until the request is written. It gives up only after several denials in a
-# row, because an API server that is starting also denies requests.
+# row, because an API server that is starting also denies requests. A policy or webhook gets more
+# time, because it also denies them while it cannot decide.
 write_request() {
-  local node_uid='' delay=50 refusals=0 error last_error=''
+  local node_uid='' delay=50 refusals=0 since=$SECONDS error last_error=''
   until attempt; do
     read_error
-    if refused "$error"; then refusals=$((refusals + 1)); else refusals=0; fi
-    ((refusals < REFUSALS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
+    if ! refused "$error"; then
+      refusals=0
+      [[ $error == *'(Conflict)'* ]] || since=$SECONDS
+    elif from_admission "$error"; then
+      ((SECONDS - since < ADMISSION_SECONDS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
+    else
+      ((++refusals < REFUSALS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
+    fi
     [[ $error == "$last_error" ]] || log "not written yet, trying again: $error"
     last_error=$error
     pause $((delay / 2 + RANDOM % (delay / 2 + 1)))
