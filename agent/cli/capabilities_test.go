@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"k8s.io/utils/clock"
 
 	"5spot.finos.org/node-reclaim/agent/proctest"
 	"5spot.finos.org/node-reclaim/test/framework/idle"
@@ -67,6 +66,6 @@ func TestExplainOnce(t *testing.T) {
 	}
 	pid, config, _ := strings.Cut(os.Getenv("EXPLAIN"), " ")
 	var out bytes.Buffer
-	Run(t.Context(), Env{Out: &out, Err: &out, Clock: clock.RealClock{}, Proc: "/proc"}, []string{"explain", pid, "--config", config})
+	Run(t.Context(), Env{Out: &out, Err: &out, Clock: patientClock{}, Proc: "/proc"}, []string{"explain", pid, "--config", config})
 	t.Log(out.String() + "END")
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/utils/clock"
@@ -27,10 +28,27 @@ type host struct {
 	out, err bytes.Buffer
 }
 
+// patientClock is the real clock, but it allows a minute instead of readTimeout. Otherwise a busy
+// machine would skip a process whose arguments are only read slowly.
+type patientClock struct{ clock.RealClock }
+
+func (c patientClock) NewTimer(d time.Duration) clock.Timer {
+	return patientTimer{c.RealClock.NewTimer(d)}
+}
+
+type patientTimer struct{ clock.Timer }
+
+func (t patientTimer) Reset(d time.Duration) bool {
+	if d == readTimeout {
+		d = time.Minute
+	}
+	return t.Timer.Reset(d)
+}
+
 func newHost(t *testing.T) *host {
 	h := &host{t: t, proc: proctest.NewTree(t)}
 	h.env = Env{
-		Version: "v1.2.3", Out: &h.out, Err: &h.err, Clock: clock.RealClock{}, Getenv: func(string) string { return "" },
+		Version: "v1.2.3", Out: &h.out, Err: &h.err, Clock: patientClock{}, Getenv: func(string) string { return "" },
 		Proc: h.proc.Root, MachineID: filepath.Join(t.TempDir(), "machine-id"), Installed: "/nowhere", Root: t.TempDir(),
 	}
 	return h

@@ -193,26 +193,26 @@ func TestCase20_HiddenProcessesAreReportedAsBlind(t *testing.T) {
 }
 
 func TestCase19_ABlockedReadAfterAnExec(t *testing.T) {
-	w := start(t, nil)
-	feed := w.arm(substrings("-jar"))
+	w, feed, timers := armWithTimerLog(t)
 	w.tree.Add(9, proctest.Process{Comm: "tool"})
-	w.tree.Block(9, "cmdline")
+	release := w.tree.Hold(9, "cmdline")
 	w.tree.Add(10, java)
 	feed.next <- 9
-	execs := make(chan struct{})
-	go func() {
-		defer close(execs)
-		feed.next <- 9 // reported once
-		feed.next <- 10
-	}()
-	require.Eventually(t, func() bool {
-		w.clock.Step(execReadTimeout)
-		return w.Counters().Blocked > 0
-	}, time.Minute, 10*time.Millisecond)
-	require.Equal(t, 10, receive(t, w.Matches()).PID)
-	receive(t, execs)
-	require.EqualValues(t, 1, w.Counters().Blocked)
-	w.end()
+	release("", func() {
+		w.tree.Add(9, proctest.Process{Comm: "tool"})
+		w.tree.Block(9, "cmdline") // a second read would block, too
+		// Further steps could abandon the read of process 10.
+		for range 2 {
+			w.clock.Step(receive(t, timers.set))
+		}
+		go func() {
+			feed.next <- 9 // reported once
+			feed.next <- 10
+		}()
+		require.Equal(t, 10, receive(t, w.Matches()).PID)
+		require.EqualValues(t, 1, w.Counters().Blocked)
+		w.end()
+	})
 }
 
 func TestObserver_EndsDuringABlockedRead(t *testing.T) {
