@@ -179,6 +179,24 @@ func TestOutage_WaitsForVolumesOnlyIfTheControllerHasActed(t *testing.T) {
 	}
 }
 
+func TestStandby_MatchEndsThePods(t *testing.T) {
+	deleteNode := func(d hostFixture) { require.NoError(d.t, d.w.Child.Delete(d.t.Context(), d.Node())) }
+	eachLent(t, "", map[string]func(hostFixture){
+		"Node deleted":                 deleteNode,
+		"Node deleted, then an outage": func(d hostFixture) { deleteNode(d); d.w.Pass(time.Second); linkDown(d) },
+		"credential expired":           hostFixture.ExpireCredential,
+	}, func(t *testing.T, d hostFixture, lose func(hostFixture)) {
+		d.w.StopController()
+		lose(d)
+		d.w.Always("the pods run without a match", 7*time.Second, d.podsRun)
+		require.False(t, d.Armed())
+		d.Start(sim.Program)
+		d.w.Always("the pods run", 4*time.Second, d.podsRun)
+		d.w.Await("the pods have ended", 3*time.Second, d.podsEnded)
+		d.await("the host is clean", d.Clean)
+	})
+}
+
 func TestCredential_ThatStaysRejectedEndsTheLoan(t *testing.T) {
 	for limit, lose := range map[time.Duration]func(hostFixture){5 * time.Minute: hostFixture.ExpireCredential, time.Hour: hostFixture.RevokeCredential} {
 		withLent(t, "", func(_ *testing.T, d hostFixture) {

@@ -24,6 +24,8 @@ type agent struct {
 	// armed is true while the start of a program of entries makes a request.
 	armed   bool
 	entries []string
+	// standby is true if the agent was armed, and has lost its Node or its credential since.
+	standby bool
 	// whileLocked is true if the configuration tolerates programs at a locked desk.
 	whileLocked bool
 	// text is the reclaim.toml in force.
@@ -55,7 +57,8 @@ func (a *agent) wake() {
 	}
 	defer a.escalate()
 	a.reportDeletion()
-	if !a.wanted() {
+	a.updateStandby()
+	if !a.wanted() && !a.guarded() {
 		a.armed, a.text, a.matched, a.spared = false, "", "", nil
 		return
 	}
@@ -65,12 +68,12 @@ func (a *agent) wake() {
 	}
 	a.spared = slices.DeleteFunc(a.spared, func(entry string) bool { return !h.Runs(entry) })
 	for _, entry := range a.entries {
-		if a.armed && a.matched == "" && a.matches(entry) {
+		if a.watches() && a.matched == "" && a.matches(entry) {
 			a.matched = entry
 			h.during(10*time.Millisecond, a.request)
 		}
 	}
-	if !a.updating && !h.cutOff() && a.text != h.AgentConfig().Data[reclaim.ConfigKey] {
+	if !a.standby && !a.updating && !h.cutOff() && a.text != h.AgentConfig().Data[reclaim.ConfigKey] {
 		a.install()
 	}
 }
@@ -86,7 +89,7 @@ func (h *Host) cutOff() bool { return !h.online() || h.w.faults.childAway }
 // agent that is cut off stays as it is, unless its credential has expired.
 func (a *agent) wanted() bool {
 	switch h := a.h; {
-	case !h.On() || h.has(AgentDead) || h.k0s == nil || h.k0s.guard.hasExpired() || !h.k0s.running && !h.k0s.guard.isSignalled():
+	case !a.runs() || h.k0s.guard.hasExpired():
 		return false
 	case h.cutOff():
 		return a.armed
@@ -94,6 +97,44 @@ func (a *agent) wanted() bool {
 		return h.node != nil && h.node.Labels[reclaim.LabelAgent] == reclaim.LabelAgentEnabled && h.AgentConfig() != nil
 	}
 }
+
+// runs reports whether the agent's service can run.
+func (a *agent) runs() bool {
+	h := a.h
+	return h.On() && !h.has(AgentDead) && h.k0s != nil && (h.k0s.running || h.k0s.guard.isSignalled())
+}
+
+// updateStandby enters or leaves standby. An agent that is cut off does not see its Node change.
+func (a *agent) updateStandby() {
+	h := a.h
+	gone := h.node == nil
+	if h.cutOff() {
+		gone = a.standby
+	}
+	cannotStore := a.runs() && (gone || h.k0s.guard.hasExpired())
+	switch {
+	case a.armed && cannotStore:
+		a.armed, a.standby, a.text = false, true, ""
+	case a.standby && !cannotStore:
+		a.standby, a.matched = false, ""
+	}
+}
+
+// guarded reports whether an agent in standby still signals the guard after a match, as in
+// agent/reclaimer. Unless there is an outage, it leaves a deleted Node to the user's own clean-up
+// commands.
+func (a *agent) guarded() bool {
+	h := a.h
+	if !a.standby || a.suspended || h.has(EarlierAgent) {
+		return false
+	}
+	g := h.k0s.guard
+	lent := g != nil && g.node != "" && !g.begun
+	return lent && (g.takesDeletions || h.cutOff())
+}
+
+// watches reports whether the start of a program of entries counts as a match.
+func (a *agent) watches() bool { return a.armed || a.guarded() }
 
 // reportDeletion signals the guard when a Node with a request is deleted.
 func (a *agent) reportDeletion() {
@@ -118,7 +159,7 @@ func (a *agent) escalate() {
 	if !h.cutOff() && h.node != nil {
 		a.suspended = h.node.Annotations[reclaim.AnnotationSuspended] == "true"
 	}
-	if !a.armed || a.suspended || h.has(EarlierAgent) || a.matched == "" && !requests(h.node) {
+	if !a.watches() || a.suspended || h.has(EarlierAgent) || a.matched == "" && !requests(h.node) {
 		a.openSince = time.Time{}
 		return
 	}
@@ -212,6 +253,7 @@ func (a *agent) request() {
 	switch h := a.h; {
 	case a.matched == "" || requests(h.node):
 		a.matched = ""
+	case a.standby: // the match stays open for the guard
 	case h.cutOff():
 		h.during(time.Second, a.request)
 	default:
