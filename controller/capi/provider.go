@@ -91,7 +91,12 @@ func Outdated(there, wanted *unstructured.Unstructured) bool {
 	}
 	was, known := there.GetAnnotations()[v1alpha1.TemplateHashAnnotation]
 	is, hashed := wanted.GetAnnotations()[v1alpha1.TemplateHashAnnotation]
-	same := was == is && there.GetAnnotations()[v1alpha1.JoinSpecAnnotation] == wanted.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	same := was == is
+	// A missing record alone does not justify a deletion that may never complete.
+	spec, recorded := there.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	if recorded || len(there.GetFinalizers()) == 0 || k0smotron.IsUnused(there) {
+		same = same && spec == wanted.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	}
 	return known && hashed && !same
 }
 

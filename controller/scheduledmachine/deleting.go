@@ -80,5 +80,11 @@ func (r *Reconciler) deleteOwned(ctx context.Context, s *scope, object *unstruct
 		return err
 	}
 	uid, version := there.GetUID(), there.GetResourceVersion()
-	return client.IgnoreNotFound(r.Client.Delete(ctx, there, client.Preconditions{UID: &uid, ResourceVersion: &version}))
+	if err := r.Client.Delete(ctx, there.DeepCopy(), client.Preconditions{UID: &uid, ResourceVersion: &version}); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	if there, err = capi.GetOwned(ctx, r.Live, s.sm, s.machine, object); there != nil {
+		_, err = r.releaseUnused(ctx, s, there)
+	}
+	return err
 }

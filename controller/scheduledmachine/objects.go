@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -79,6 +80,9 @@ func (r *Reconciler) ensure(ctx context.Context, s *scope, object *unstructured.
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(object), there); err != nil {
 		return creatingMessage, client.IgnoreNotFound(err)
 	}
+	if released, err := r.releaseUnused(ctx, s, there); err != nil || released {
+		return creatingMessage, err
+	}
 	if !capi.OwnedBy(there, s.sm) {
 		return "", foreign(object.GetKind(), s.sm)
 	}
@@ -100,6 +104,22 @@ func (r *Reconciler) keepOrReplace(ctx context.Context, s *scope, there, object 
 		return r.replace(ctx, s, there, object) // it is deleted with its Machine
 	}
 	return "", nil
+}
+
+// releaseUnused removes k0smotron's finalizer from a deleted RemoteMachine whose host needs no clean-up.
+// It may be left over from an earlier ScheduledMachine with this name. If a Machine has adopted it
+// since it was read, the patch fails with a conflict.
+func (r *Reconciler) releaseUnused(ctx context.Context, s *scope, there *unstructured.Unstructured) (released bool, err error) {
+	object := there.DeepCopy()
+	leftOver := there.GetDeletionTimestamp() != nil && there.GetLabels()[v1alpha1.ScheduledMachineLabel] == s.sm.Name
+	if !leftOver || !k0smotron.IsUnused(there) || !controllerutil.RemoveFinalizer(object, k0smotron.Finalizer) {
+		return false, nil
+	}
+	err = client.IgnoreNotFound(r.Client.Patch(ctx, object, client.MergeFromWithOptions(there, client.MergeFromWithOptimisticLock{})))
+	if err != nil && !refused(err) { // after a refusal, it is reported like any object that is stuck
+		return false, fmt.Errorf("releasing %s %s: %w", there.GetKind(), there.GetName(), err)
+	}
+	return err == nil, nil
 }
 
 // isUnserved reports whether the kind was removed from the API server after the client had

@@ -56,8 +56,10 @@ func (c *clusterAPI) wakeAfter(name string, d time.Duration) {
 
 func (c *clusterAPI) reconcile(name string, machine *unstructured.Unstructured) {
 	if machine.GetDeletionTimestamp() != nil {
-		c.delete(name, machine)
-		return
+		defer c.delete(name, machine)
+		if text(machine, "spec", "bootstrap", "dataSecretName") != "" {
+			return // otherwise it still gets the bootstrap data, which k0smotron waits for
+		}
 	}
 	age := time.Since(machine.GetCreationTimestamp().Time)
 	infrastructure, config := c.w.read(remoteMachineKind(), name), c.w.read(workerConfigKind(), name)
@@ -66,7 +68,9 @@ func (c *clusterAPI) reconcile(name string, machine *unstructured.Unstructured) 
 	c.adopt(config, machine)
 	c.w.management.Mutate(machineKind(), managed(name), func(object client.Object) {
 		m := object.(*unstructured.Unstructured)
-		controllerutil.AddFinalizer(m, machineFinalizer)
+		if m.GetDeletionTimestamp() == nil {
+			controllerutil.AddFinalizer(m, machineFinalizer)
+		}
 		if age >= 2*time.Second && config != nil {
 			set(m, name+"-bootstrap", "spec", "bootstrap", "dataSecretName")
 			set(m, true, "status", "initialization", "bootstrapDataSecretCreated")

@@ -112,6 +112,9 @@ func (k *k0smotron) write(name string, change func(*unstructured.Unstructured)) 
 
 func (k *k0smotron) reconcile(name string) {
 	remote, machine := k.w.read(remoteMachineKind(), name), k.w.read(machineKind(), name)
+	if remote != nil && remote.GetDeletionTimestamp() == nil { // also without a Machine, which its removal needs
+		k.write(name, func(r *unstructured.Unstructured) { controllerutil.AddFinalizer(r, remoteMachineFinalizer) })
+	}
 	switch {
 	case remote == nil || machine != nil && !k.w.capi.manages(machine):
 		k.done(name, "")
@@ -125,7 +128,6 @@ func (k *k0smotron) reconcile(name string) {
 	case text(remote, "spec", "providerID") != "": // also without a status, which k0smotron does not restore
 		k.done(name, "")
 	default:
-		k.write(name, func(r *unstructured.Unstructured) { controllerutil.AddFinalizer(r, remoteMachineFinalizer) })
 		k.dial(text(remote, "spec", "address"), time.Second, func(h *Host) { k.join(h, machine) }, func(failure string) { k.done(name, failure) })
 	}
 }

@@ -19,16 +19,16 @@ const remoteMachineFinalizer = "remotemachine.k0smotron.io/finalizer"
 func (s *stub) reconcileInfrastructure(ctx context.Context, req reconcile.Request) (done reconcile.Result, _ error) {
 	remote := newRemoteMachine()
 	machine, err := s.readOwned(ctx, req.NamespacedName, remote)
+	// Like k0smotron, it adds the finalizer at once, and removes it only if there is a Machine.
+	exists := remote.GetUID() != "" && remote.GetDeletionTimestamp() == nil
+	if before := remote.DeepCopy(); exists && controllerutil.AddFinalizer(remote, remoteMachineFinalizer) {
+		return done, s.Patch(ctx, remote, client.MergeFrom(before)) // its watch event continues the join
+	}
 	if err != nil || machine == nil {
 		return done, err
 	}
 	if remote.GetDeletionTimestamp() != nil {
 		return done, s.release(ctx, remote, machine)
-	}
-	if before := remote.DeepCopy(); controllerutil.AddFinalizer(remote, remoteMachineFinalizer) {
-		if err := s.Patch(ctx, remote, client.MergeFrom(before)); err != nil {
-			return done, err
-		}
 	}
 	if ready, _, _ := unstructured.NestedBool(remote.Object, "status", "ready"); ready {
 		return s.setProviderID(ctx, remote, machine)

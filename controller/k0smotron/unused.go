@@ -1,0 +1,21 @@
+package k0smotron
+
+import (
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+// Finalizer is added to every RemoteMachine at once. k0smotron 2.1 never removes it from one without a
+// Machine.
+const Finalizer = "remotemachine.k0smotron.io/finalizer"
+
+// IsUnused reports whether an object is a RemoteMachine whose host k0smotron has not contacted. It does
+// that only for one that a Machine owns, and records each attempt in the status. A restore can drop
+// owner and status, but keeps the spec and the annotations.
+func IsUnused(object *unstructured.Unstructured) bool {
+	status, _, _ := unstructured.NestedMap(object.Object, "status")
+	providerID, _, _ := unstructured.NestedString(object.Object, "spec", "providerID")
+	attempted := len(status) > 0 || providerID != "" || object.GetAnnotations()[v1alpha1.JoinAttemptAnnotation] != ""
+	return object.GroupVersionKind().GroupKind().String() == remoteMachineKind && len(object.GetOwnerReferences()) == 0 && !attempted
+}
