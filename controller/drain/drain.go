@@ -65,23 +65,30 @@ func Pass(ctx context.Context, connection *childcluster.Connection, node *childc
 	return append(waiting, asked...).waitedFor(node.Silent), nil
 }
 
-// DeleteRemaining deletes the pods that Pass would still wait for, and shortens the grace period of
-// those that are terminating. Without the right to list namespaces, these count as having no labels.
-func DeleteRemaining(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule) error {
+// Remaining returns the pods that Pass would still wait for, unless they were deleted with ShortGrace.
+// Without the right to list namespaces, these count as having no labels.
+func Remaining(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule) ([]metav1.PartialObjectMetadata, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
 	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	namespaces, err := namespaceLabels(ctx, connection, rules)
 	if err != nil && !apierrors.IsForbidden(err) {
-		return err
+		return nil, err
 	}
-	pods = slices.DeleteFunc(pods, func(pod metav1.PartialObjectMetadata) bool {
+	return slices.DeleteFunc(pods, func(pod metav1.PartialObjectMetadata) bool {
 		behavior, _ := behaviorOf(pod.Labels, namespaces[pod.Namespace], rules)
 		return behavior == Skip || IsEnding(&pod)
-	})
+	}), nil
+}
+
+// DeleteRemaining deletes the pods from Remaining. A kubelet does not shorten a termination that it has
+// begun (kubernetes/kubernetes#83916), so an evicted pod can still run for its own grace period.
+func DeleteRemaining(ctx context.Context, connection *childcluster.Connection, pods []metav1.PartialObjectMetadata) error {
+	ctx, cancel := context.WithTimeout(ctx, passTimeout)
+	defer cancel()
 	return DeletePods(ctx, connection, pods, ShortGrace, ScheduleEnded)
 }
 

@@ -3,6 +3,7 @@
 package events
 
 import (
+	"fmt"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -83,9 +84,12 @@ func Hold(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before *v1alph
 }
 
 // DrainTimedOut records that the drain of a Node timed out. last is the last message about its
-// pods.
-func DrainTimedOut(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, node, last string) {
+// pods. Of the deleted pods it names the first ten.
+func DrainTimedOut(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, node, last string, deleted ...string) {
 	note := "The drain of Node " + node + " timed out, and its Machine is deleted with the remaining pods"
+	if n := len(deleted); n > 0 {
+		note = fmt.Sprintf("The drain of Node %s timed out, and its remaining pods are deleted (%d): %s", node, n, strings.Join(deleted[:min(n, 10)], ", "))
+	}
 	if last != "" {
 		note += ". Last seen: " + last
 	}

@@ -1,6 +1,7 @@
 package scheduledmachine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -94,7 +97,7 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wa
 
 // enforceDrain cordons the Node and deletes its remaining pods once the drain's time is over. The
 // clean-up of the host would end them too, but it may wait for days, for example for SSH. An error
-// does not delay the deletion of the Machine.
+// of the child cluster does not delay the deletion of the Machine.
 func (r *Reconciler) enforceDrain(ctx context.Context, s *scope) (wait, error) {
 	shutdown := s.sm.Status.Shutdown
 	begun := shutdown != nil && shutdown.MachineUID == s.machine.GetUID() && shutdown.DrainStartedAt != nil
@@ -106,11 +109,43 @@ func (r *Reconciler) enforceDrain(ctx context.Context, s *scope) (wait, error) {
 		return wait{}, cordonErr // the schedule may have been opened
 	}
 	rules, rulesErr := r.drainRules(ctx, s) // an invalid rule must not keep pods on the host
-	if err := errors.Join(cordonErr, rulesErr, drain.DeleteRemaining(ctx, s.child, s.node, rules)); err != nil {
+	pods, listErr := drain.Remaining(ctx, s.child, s.node, rules)
+	if listErr == nil {
+		if err := r.recordTimeout(ctx, s, pods); err != nil {
+			return wait{}, err
+		}
+	}
+	if err := errors.Join(cordonErr, rulesErr, listErr, drain.DeleteRemaining(ctx, s.child, pods)); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Clearing the Node after its drain failed", "node", s.node.Name)
 		return wait{until: s.after(drainRetryInterval)}, nil
 	}
 	return wait{}, nil
+}
+
+// recordTimeout stores the end of a drain before its remaining pods are deleted, so that it is reported
+// once. It returns a conflict if the spec has changed, which repeats the reconcile with the new one.
+func (r *Reconciler) recordTimeout(ctx context.Context, s *scope, pods []metav1.PartialObjectMetadata) error {
+	if len(pods) == 0 && s.condition(v1alpha1.ConditionShuttingDown).reason != v1alpha1.ReasonDraining {
+		return nil
+	}
+	if same, err := r.isUnchanged(ctx, s); err != nil || !same {
+		return cmp.Or[error](err, apierrors.NewConflict(schema.GroupResource{Resource: "scheduledmachines"}, s.sm.Name, errors.New("it has changed")))
+	}
+	if s.state() != leaving || hasDrainEnded(&s.sm.Status) {
+		return nil
+	}
+	for i := range pods {
+		s.deletedPods = append(s.deletedPods, pods[i].Namespace+"/"+pods[i].Name)
+	}
+	s.sm.Status.Shutdown.DrainedAt = new(times.Micro(s.now))
+	if err := r.store(ctx, s); apierrors.IsConflict(err) {
+		return err
+	}
+	return nil // another error must not keep pods on the host; the end of the reconcile stores again
+}
+
+func hasDrainEnded(status *v1alpha1.ScheduledMachineStatus) bool {
+	return status != nil && status.Shutdown != nil && status.Shutdown.DrainedAt != nil
 }
 
 // drainResult returns how a drain that is over has ended, or "" if there was none. nodeDrainTimeout does
@@ -155,7 +190,7 @@ func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
 		return unmount, nil
 	}
 	if last := s.condition(v1alpha1.ConditionShuttingDown); last.reason == v1alpha1.ReasonDraining {
-		unmount.message = last.message // the event DrainTimedOut lists the pods from it
+		unmount.message = last.message // it lists the pods
 	}
 	return unmount, failure.OfChild(drain.DeletePodsWithVolumes(ctx, s.child, s.node))
 }

@@ -102,12 +102,12 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (wait, error) {
 	return r.probeHost(ctx, s)
 }
 
-// reportDrain records the result of the drain once. If the condition ShuttingDown already has the
-// reason MachineDeleting, the Machine was deleted before and the cache is stale. After a timeout,
-// the last message of that condition has the remaining pods.
+// reportDrain records the result of the drain once: when drainedAt is first stored, or else when the
+// Machine is deleted. If the condition ShuttingDown already has the reason MachineDeleting, the Machine
+// was deleted before. After a timeout, the last message of that condition has why pods remained.
 func (r *Reconciler) reportDrain(s *scope, result metrics.Drain) {
 	last := s.condition(v1alpha1.ConditionShuttingDown)
-	if result == "" || last.reason == v1alpha1.ReasonMachineDeleting {
+	if result == "" || hasDrainEnded(s.stored) || last.reason == v1alpha1.ReasonMachineDeleting {
 		return
 	}
 	r.Metrics.Drain(result)
@@ -118,7 +118,7 @@ func (r *Reconciler) reportDrain(s *scope, result metrics.Drain) {
 		last.message = "" // from before the drain
 	}
 	name, _ := capi.NodeRef(s.machine)
-	events.DrainTimedOut(r.Events, s.sm, name, last.message)
+	events.DrainTimedOut(r.Events, s.sm, name, last.message, s.deletedPods...)
 }
 
 // timeout parses a timeout of the spec. The API server rejects invalid values, but older objects

@@ -56,6 +56,8 @@ type scope struct {
 	// Results of the steps. They are read after the last step.
 	waiting wait
 	requeue time.Time
+	// deletedPods are the names for the event DrainTimedOut.
+	deletedPods []string
 	// keepsPlace reports whether a step has returned wait.inJoinQueue.
 	keepsPlace bool
 	// confirmed are the types of the conditions that were passed to confirm.

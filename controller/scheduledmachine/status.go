@@ -47,13 +47,16 @@ func (r *Reconciler) save(ctx context.Context, s *scope) error {
 // the child cluster.
 var errStoring = errors.New("updating the status")
 
-// store updates the status if it changed.
+// store updates the status if it changed, and reports a drain whose end it has stored.
 func (r *Reconciler) store(ctx context.Context, s *scope) error {
 	if equality.Semantic.DeepEqual(*s.stored, s.sm.Status) {
 		return nil
 	}
 	if err := status.Patch(ctx, r.Client, s.sm, s.stored); err != nil {
 		return fmt.Errorf("%w: %w", errStoring, err)
+	}
+	if hasDrainEnded(&s.sm.Status) {
+		r.reportDrain(s, s.drainResult())
 	}
 	s.stored = s.sm.Status.DeepCopy()
 	return nil

@@ -1255,7 +1255,7 @@ spec:
                     type: string
                   drainedAt:
                     description: drainedAt is when the drain ended while the Node
-                      still used volumes.
+                      still had pods or used volumes.
                     format: date-time
                     type: string
                   machineUID:
@@ -2636,7 +2636,7 @@ spec:
                     type: string
                   drainedAt:
                     description: drainedAt is when the drain ended while the Node
-                      still used volumes.
+                      still had pods or used volumes.
                     format: date-time
                     type: string
                   machineUID:
