@@ -127,6 +127,8 @@ type remembered struct {
 	hostUpAt, hostBackAt metav1.MicroTime
 	// connectingAt is when the removal began to wait for the first connection.
 	connectingAt metav1.MicroTime
+	// connectedAt is when the wait for the host began, or last had a connection to the child cluster.
+	connectedAt metav1.MicroTime
 	// usesVolumes reports whether the Node had volumes in use when its cluster was last connected.
 	usesVolumes bool
 }

@@ -122,6 +122,12 @@ func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Hold
 // host that has joined and is not merely off gets reported.
 func (r *Reconciler) storeUnexplained(ctx context.Context, s *scope, message string) error {
 	const kind = v1alpha1.ConditionAwaitingProgress
+	if s.child != nil || s.known.connectedAt.IsZero() {
+		s.known.connectedAt = *r.now()
+	}
+	if s.child == nil {
+		message = cmp.Or(message, hostprobe.LastUnexplained(s.sm, r.Now().Sub(s.known.connectedAt.Time)))
+	}
 	// A host that has slept between two probes restarts the deadline.
 	node := s.node(ctx)
 	hasChanged := node != nil && r.within(metav1.NewMicroTime(node.Since), 2*hostprobe.Interval)

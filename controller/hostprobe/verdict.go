@@ -73,6 +73,20 @@ func unexplained(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructur
 	return ""
 }
 
+// outageLimit is how long LastUnexplained applies. It is shorter than the wait after which a machine
+// needs a person, so that a host that falls asleep just before an outage is not reported.
+const outageLimit = 5 * time.Minute
+
+// LastUnexplained returns the stored Verdict.Unexplained while the Node cannot be read, after a restart or
+// during a short outage of the child cluster. Otherwise the report would end, and begin its wait again.
+func LastUnexplained(sm *v1alpha1.ScheduledMachine, outage time.Duration) string {
+	last := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAwaitingProgress)
+	if last == nil || last.Reason != v1alpha1.ReasonHostAway || outage >= outageLimit {
+		return ""
+	}
+	return last.Message
+}
+
 // isPrevious reports whether the spec has named another address since the Machine was created, and
 // the RemoteMachine has not been corrected to it.
 func isPrevious(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) bool {

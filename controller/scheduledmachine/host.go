@@ -23,6 +23,19 @@ func (r *Reconciler) probeHost(ctx context.Context, s *scope) (_ wait, err error
 	return wait{reason: v1alpha1.ReasonHostAway, message: s.host.Waiting, until: s.after(hostprobe.Interval)}, err
 }
 
+// confirmSilence keeps the report of a host without SSH through an outage of the child cluster, in which
+// the drain may not get as far as the probe, and the Node is unknown.
+func (r *Reconciler) confirmSilence(ctx context.Context, s *scope) (wait, error) {
+	if s.state() != leaving || s.condition(v1alpha1.ConditionAwaitingProgress).reason != v1alpha1.ReasonHostAway {
+		return wait{}, nil
+	}
+	away, err := r.probeHost(ctx, s)
+	if s.child == nil && away.message != "" && s.host.Unexplained == "" {
+		s.host.Unexplained = hostprobe.LastUnexplained(s.sm, s.now.Sub(s.since(v1alpha1.ConditionChildClusterReachable)))
+	}
+	return wait{until: away.until}, err
+}
+
 // setHostAway sets or removes the condition HostAway. Its age limits how long a Machine waits for
 // its host, so it is kept without a probe until the Node is Ready.
 func (s *scope) setHostAway() {

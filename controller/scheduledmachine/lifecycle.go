@@ -65,7 +65,7 @@ func (r *Reconciler) preparation() []step {
 
 // upkeep returns the steps that follow those of every state. None of them waits.
 func (r *Reconciler) upkeep() []step {
-	return []step{r.wakeHost, r.markNode, r.checkHostClean, watchAgent}
+	return []step{r.wakeHost, r.markNode, r.checkHostClean, r.confirmSilence, watchAgent}
 }
 
 // step is one idempotent part of a reconcile. It never sleeps: it returns what it waits for.

@@ -144,3 +144,40 @@ func TestKillSwitch_DoesNotReportAHostThatWakesBetweenProbes(t *testing.T) {
 		}
 	})
 }
+
+var specsToLeave = map[string]string{"closed": specClosed, "no drain timeout": specClosed + `,"nodeDrainTimeout":"0s"`, "kill switch": specKill}
+
+func TestHostWithoutSSH_StaysReportedWithoutTheChildCluster(t *testing.T) {
+	eachLent(t, specNoGrace, specsToLeave, func(t *testing.T, d hostFixture, leave string) {
+		d.Move("ws-9")
+		d.spec(leave)
+		d.w.Pass(20 * time.Minute)
+		reported := func() bool { return blocked(d.Host) == v1alpha1.ReasonHostAway }
+		d.w.StartController(sim.Flags{})
+		d.w.Always("it is reported after a restart", 2*time.Minute, reported)
+		d.w.ChildDown()
+		d.w.At(time.Now().Add(45*time.Second), d.w.ChildUp)
+		d.w.Always("it is reported during a short outage", 3*time.Minute, reported)
+		d.w.ChildDown()
+		d.w.At(time.Now().Add(3*time.Minute), d.w.ChildUp)
+		d.w.Always("it or the outage is reported", 6*time.Minute, func() bool { return blocked(d.Host) != "" })
+
+		d.Sleep()
+		d.w.StartController(sim.Flags{})
+		d.w.Pass(2 * time.Minute)
+		require.Empty(t, blocked(d.Host))
+	})
+}
+
+func TestHostThatFallsAsleepBeforeAnOutage_IsNotReported(t *testing.T) {
+	eachLent(t, specNoGrace, specsToLeave, func(_ *testing.T, d hostFixture, leave string) {
+		d.w.Pass(5 * time.Minute)
+		d.Move("ws-9")
+		d.spec(leave)
+		d.awaitCondition("AwaitingProgress=True/HostAway", "its kubelet reports")
+		d.Sleep()
+		d.w.ChildDown()
+		d.w.At(time.Now().Add(15*time.Minute), d.w.ChildUp)
+		d.w.Always("the host is not reported", 30*time.Minute, func() bool { return blocked(d.Host) != v1alpha1.ReasonHostAway })
+	})
+}
