@@ -22,7 +22,7 @@ import (
 	"5spot.finos.org/node-reclaim/internal/loglevel"
 	"5spot.finos.org/node-reclaim/internal/version"
 
-	_ "time/tzdata" // the image holds no zone database
+	_ "time/tzdata" // for zones that have no file in the image
 )
 
 // Options are the values of the flags.
