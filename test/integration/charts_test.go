@@ -66,6 +66,7 @@ func TestChart_RendersInstallManifests(t *testing.T) {
 			} else {
 				t.Run("enforcePodSecurity", c.testPodSecurity)
 			}
+			t.Run("enabled", c.testEnabled)
 			out, err := c.helm(t, "lint", "--strict")
 			require.NoError(t, err, out)
 
@@ -119,6 +120,13 @@ func (c chart) testValues(t *testing.T) {
 		require.Error(t, err, wrong)
 		require.Contains(t, out, "values don't meet the specifications of the schema", wrong)
 	}
+}
+
+// Helm passes the value in a parent chart's `condition: NAME.enabled` on to the subchart.
+func (c chart) testEnabled(t *testing.T) {
+	want := c.template(t)
+	require.Equal(t, want, c.template(t, "--set=enabled=true"))
+	require.Equal(t, want, c.template(t, "--set=enabled=false"))
 }
 
 func (c chart) testPodSecurity(t *testing.T) {
