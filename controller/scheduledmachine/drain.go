@@ -1,7 +1,6 @@
 package scheduledmachine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,8 +8,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -47,7 +44,9 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 	}
 	shutdown := s.sm.Status.Shutdown
 	if shutdown.DrainedAt != nil && s.node != nil {
-		return wait{}, nil
+		if s.node.UsesVolumes() || !s.reached(shutdown.DrainedAt.Add(unmountTimeout)) {
+			return wait{}, nil // later, a longer nodeDrainTimeout can resume the drain
+		}
 	}
 	if shutdown.DrainStartedAt == nil {
 		shutdown.DrainStartedAt = new(times.Micro(s.now))
@@ -120,52 +119,6 @@ func (r *Reconciler) enforceDrain(ctx context.Context, s *scope) (wait, error) {
 		return wait{until: s.after(drainRetryInterval)}, nil
 	}
 	return wait{}, nil
-}
-
-// recordTimeout stores the end of a drain before its remaining pods are deleted, so that it is reported
-// once. It returns a conflict if the spec has changed, which repeats the reconcile with the new one.
-func (r *Reconciler) recordTimeout(ctx context.Context, s *scope, pods []metav1.PartialObjectMetadata) error {
-	if len(pods) == 0 && s.condition(v1alpha1.ConditionShuttingDown).reason != v1alpha1.ReasonDraining {
-		return nil
-	}
-	if same, err := r.isUnchanged(ctx, s); err != nil || !same {
-		return cmp.Or[error](err, apierrors.NewConflict(schema.GroupResource{Resource: "scheduledmachines"}, s.sm.Name, errors.New("it has changed")))
-	}
-	if s.state() != leaving || hasDrainEnded(&s.sm.Status) {
-		return nil
-	}
-	for i := range pods {
-		s.deletedPods = append(s.deletedPods, pods[i].Namespace+"/"+pods[i].Name)
-	}
-	s.sm.Status.Shutdown.DrainedAt = new(times.Micro(s.now))
-	if err := r.store(ctx, s); apierrors.IsConflict(err) {
-		return err
-	}
-	return nil // another error must not keep pods on the host; the end of the reconcile stores again
-}
-
-func hasDrainEnded(status *v1alpha1.ScheduledMachineStatus) bool {
-	return status != nil && status.Shutdown != nil && status.Shutdown.DrainedAt != nil
-}
-
-// drainResult returns how a drain that is over has ended, or "" if there was none. nodeDrainTimeout does
-// not limit the wait for volumes, which begins at drainedAt.
-func (s *scope) drainResult() metrics.Drain {
-	shutdown := s.sm.Status.Shutdown
-	if s.state() != leaving || s.clusterDeleted() || shutdown.DrainStartedAt == nil {
-		return ""
-	}
-	ended := s.now
-	if shutdown.DrainedAt != nil {
-		ended = shutdown.DrainedAt.Time
-	}
-	switch end := s.drainEnd(); {
-	case !end.IsZero() && !ended.Before(end):
-		return metrics.DrainTimedOut
-	case s.node == nil:
-		return ""
-	}
-	return metrics.Drained
 }
 
 // awaitVolumes waits until the kubelet has unmounted the volumes of the pods, and ends those that

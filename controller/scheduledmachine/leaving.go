@@ -11,8 +11,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/events"
-	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/repair"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
@@ -100,25 +98,6 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (wait, error) {
 		return wait{}, nil
 	}
 	return r.probeHost(ctx, s)
-}
-
-// reportDrain records the result of the drain once: when drainedAt is first stored, or else when the
-// Machine is deleted. If the condition ShuttingDown already has the reason MachineDeleting, the Machine
-// was deleted before. After a timeout, the last message of that condition has why pods remained.
-func (r *Reconciler) reportDrain(s *scope, result metrics.Drain) {
-	last := s.condition(v1alpha1.ConditionShuttingDown)
-	if result == "" || hasDrainEnded(s.stored) || last.reason == v1alpha1.ReasonMachineDeleting {
-		return
-	}
-	r.Metrics.Drain(result)
-	if result != metrics.DrainTimedOut {
-		return
-	}
-	if last.reason != v1alpha1.ReasonDraining && last.reason != v1alpha1.ReasonNotConnected {
-		last.message = "" // from before the drain
-	}
-	name, _ := capi.NodeRef(s.machine)
-	events.DrainTimedOut(r.Events, s.sm, name, last.message, s.deletedPods...)
 }
 
 // timeout parses a timeout of the spec. The API server rejects invalid values, but older objects

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -53,6 +54,9 @@ func (r *Reconciler) store(ctx context.Context, s *scope) error {
 		return nil
 	}
 	if err := status.Patch(ctx, r.Client, s.sm, s.stored); err != nil {
+		if !apierrors.IsConflict(err) {
+			r.reportStoredDrain(ctx, s)
+		}
 		return fmt.Errorf("%w: %w", errStoring, err)
 	}
 	if hasDrainEnded(&s.sm.Status) {

@@ -1,0 +1,97 @@
+package scheduledmachine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/events"
+	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/internal/times"
+)
+
+// recordTimeout stores the end of a drain before its remaining pods are deleted, so that it is reported
+// once. It returns a conflict if the spec has changed, which repeats the reconcile with the new one.
+func (r *Reconciler) recordTimeout(ctx context.Context, s *scope, pods []metav1.PartialObjectMetadata) error {
+	if len(pods) == 0 && s.condition(v1alpha1.ConditionShuttingDown).reason != v1alpha1.ReasonDraining {
+		return nil
+	}
+	if same, err := r.isUnchanged(ctx, s); err != nil || !same {
+		return cmp.Or[error](err, apierrors.NewConflict(schema.GroupResource{Resource: "scheduledmachines"}, s.sm.Name, errors.New("it has changed")))
+	}
+	if s.state() != leaving || hasDrainEnded(&s.sm.Status) {
+		return nil
+	}
+	for i := range pods {
+		s.deletedPods = append(s.deletedPods, pods[i].Namespace+"/"+pods[i].Name)
+	}
+	s.sm.Status.Shutdown.DrainedAt = new(times.Micro(s.now))
+	if err := r.store(ctx, s); apierrors.IsConflict(err) {
+		return err
+	}
+	return nil // another error must not keep pods on the host; the end of the reconcile stores again
+}
+
+func hasDrainEnded(status *v1alpha1.ScheduledMachineStatus) bool {
+	return status != nil && status.Shutdown != nil && status.Shutdown.DrainedAt != nil
+}
+
+// reportStoredDrain reports a drain whose end a failed status update has stored nevertheless.
+func (r *Reconciler) reportStoredDrain(ctx context.Context, s *scope) {
+	live := &v1alpha1.ScheduledMachine{}
+	if !hasDrainEnded(&s.sm.Status) || hasDrainEnded(s.stored) || r.Live.Get(ctx, key(s.sm), live) != nil {
+		return
+	}
+	if hasDrainEnded(&live.Status) && live.Status.Shutdown.DrainedAt.Equal(s.sm.Status.Shutdown.DrainedAt) {
+		r.reportDrain(s, s.drainResult())
+		s.stored = &live.Status
+	}
+}
+
+// drainResult returns how a drain that is over has ended, or "" if there was none. nodeDrainTimeout does
+// not limit the wait for volumes, which begins at drainedAt.
+func (s *scope) drainResult() metrics.Drain {
+	shutdown := s.sm.Status.Shutdown
+	if drains := s.state() == leaving || hasDrainEnded(&s.sm.Status); !drains || s.clusterDeleted() || shutdown.DrainStartedAt == nil {
+		return ""
+	}
+	ended := s.now
+	if shutdown.DrainedAt != nil {
+		ended = shutdown.DrainedAt.Time
+	}
+	switch end := s.drainEnd(); {
+	case !end.IsZero() && !ended.Before(end):
+		return metrics.DrainTimedOut
+	case s.node == nil:
+		return ""
+	}
+	return metrics.Drained
+}
+
+// reportDrain records the result of the drain once: when drainedAt is first stored, or else when the
+// Machine is deleted. If the condition ShuttingDown already has the reason MachineDeleting, the Machine
+// was deleted before. After a timeout, the last message of that condition has why pods remained.
+func (r *Reconciler) reportDrain(s *scope, result metrics.Drain) {
+	last := s.condition(v1alpha1.ConditionShuttingDown)
+	if result == "" || hasDrainEnded(s.stored) || last.reason == v1alpha1.ReasonMachineDeleting {
+		return
+	}
+	if last.reason == v1alpha1.ReasonHostAway && s.node != nil && !hasDrainEnded(&s.sm.Status) {
+		result = metrics.Drained // only the wait for the host took longer; pods would have set drainedAt
+	}
+	r.Metrics.Drain(result)
+	if result != metrics.DrainTimedOut {
+		return
+	}
+	if last.reason != v1alpha1.ReasonDraining && last.reason != v1alpha1.ReasonNotConnected {
+		last.message = "" // from before the drain
+	}
+	name, _ := capi.NodeRef(s.machine)
+	events.DrainTimedOut(r.Events, s.sm, name, last.message, s.deletedPods...)
+}
