@@ -168,6 +168,13 @@ write_quickly() {
   done
 }
 
+@test "a temporary error between denials does not start their time again" {
+  answers '((n % 8)) && echo "The request is invalid" >&2 || echo "Error from server (TooManyRequests): later" >&2; exit 1'
+  write_quickly
+  [ "$status" -eq 5 ]
+  ((WAITED <= 60))
+}
+
 @test "a webhook that is down or overloaded is not taken for a denial" {
   for error in 'Error from server (InternalError): Internal error occurred: failed calling webhook "w": EOF' \
     'Error from server (TooManyRequests): admission webhook "w" denied the request: busy' \

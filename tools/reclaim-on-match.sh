@@ -713,17 +713,17 @@ from_admission() { [[ $1 =~ ^'The '.*' is invalid'|' denied '(the )?request ]]; 
 # row, because an API server that is starting also denies requests. A policy or webhook gets more
 # time, because it also denies them while it cannot decide.
 write_request() {
-  local node_uid='' delay=50 refusals=0 since=$SECONDS error last_error=''
+  local node_uid='' delay=50 refusals=0 denied_seconds=0 since=$SECONDS error last_error=''
   until attempt; do
     read_error
     if ! refused "$error"; then
       refusals=0
-      [[ $error == *'(Conflict)'* ]] || since=$SECONDS
     elif from_admission "$error"; then
-      ((SECONDS - since < ADMISSION_SECONDS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
+      (((denied_seconds += SECONDS - since) < ADMISSION_SECONDS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
     else
       ((++refusals < REFUSALS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
     fi
+    since=$SECONDS
     [[ $error == "$last_error" ]] || log "not written yet, trying again: $error"
     last_error=$error
     pause $((delay / 2 + RANDOM % (delay / 2 + 1)))
