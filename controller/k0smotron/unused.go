@@ -10,9 +10,9 @@ import (
 // Machine.
 const Finalizer = "remotemachine.k0smotron.io/finalizer"
 
-// IsUnused reports whether an object is a RemoteMachine whose host k0smotron has not contacted. It does
-// that only for one that a Machine owns, and records each attempt in the status. A restore can drop
-// owner and status, but keeps the spec and the annotations.
+// IsUnused reports whether an object is a RemoteMachine without any sign of an attempt to join.
+// k0smotron contacts the host only once a Machine owns the object, and writes the status after each
+// attempt. A restore can drop owner and status, but keeps the spec and the annotations.
 func IsUnused(object *unstructured.Unstructured) bool {
 	status, _, _ := unstructured.NestedMap(object.Object, "status")
 	providerID, _, _ := unstructured.NestedString(object.Object, "spec", "providerID")
