@@ -1,6 +1,7 @@
 package emergency
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 func stepTimes(r *v1alpha1.Removal) map[string]*metav1.MicroTime {
@@ -47,6 +49,18 @@ func TestTakeover_StoresTheTimesOfItsOwnSteps(t *testing.T) {
 	}
 	require.ErrorIs(t, f.reconcileUntilStable(f.reconciler()), errKilled)
 	f.intercept, f.now = nil, f.now.Add(4*time.Second)
+	// Cordon and DELETE are concurrent, and a Node that is gone first gets no time for its cordon.
+	cordon, cordoned := context.WithTimeout(t.Context(), time.Minute)
+	defer cordoned()
+	f.children.Connect(childcluster.Key(f.sm), f.child, f.child.Writes(func(name string, run func() error) error {
+		switch name {
+		case "patch Node":
+			cordoned()
+		case "delete Node":
+			<-cordon.Done()
+		}
+		return run()
+	}))
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	record := f.removed().Status.Reclaim
 	for step, at := range stepTimes(&record.Removal) {
