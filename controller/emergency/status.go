@@ -126,7 +126,7 @@ func (r *Reconciler) storeUnexplained(ctx context.Context, s *scope, message str
 		s.known.connectedAt = *r.now()
 	}
 	if s.child == nil {
-		message = cmp.Or(message, hostprobe.LastUnexplained(s.sm, r.Now().Sub(s.known.connectedAt.Time)))
+		message = cmp.Or(message, hostprobe.LastUnexplained(s.sm, s.known.connectedAt.Time, r.Now()))
 	}
 	// A host that has slept between two probes restarts the deadline.
 	node := s.node(ctx)

@@ -15,6 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // Verdict is what is known about a host.
@@ -79,10 +80,13 @@ const outageLimit = 5 * time.Minute
 
 // LastUnexplained returns the stored Verdict.Unexplained while the Node cannot be read, after a restart or
 // during a short outage of the child cluster. Otherwise the report would end, and begin its wait again.
-func LastUnexplained(sm *v1alpha1.ScheduledMachine, outage time.Duration) string {
+func LastUnexplained(sm *v1alpha1.ScheduledMachine, lostAt, now time.Time) string {
 	last := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAwaitingProgress)
-	if last == nil || last.Reason != v1alpha1.ReasonHostAway || outage >= outageLimit {
+	if last == nil || last.Reason != v1alpha1.ReasonHostAway || now.Sub(lostAt) >= outageLimit {
 		return ""
+	}
+	if left := status.ProgressTimeout - now.Sub(last.LastTransitionTime.Time); left > 0 && left <= 2*Interval {
+		return "" // a new report needs the Node, because each restart can renew lostAt
 	}
 	return last.Message
 }

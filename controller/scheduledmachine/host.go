@@ -31,7 +31,7 @@ func (r *Reconciler) confirmSilence(ctx context.Context, s *scope) (wait, error)
 	}
 	away, err := r.probeHost(ctx, s)
 	if s.child == nil && away.message != "" && s.host.Unexplained == "" {
-		s.host.Unexplained = hostprobe.LastUnexplained(s.sm, s.now.Sub(s.since(v1alpha1.ConditionChildClusterReachable)))
+		s.host.Unexplained = hostprobe.LastUnexplained(s.sm, s.since(v1alpha1.ConditionChildClusterReachable), s.now)
 	}
 	return wait{until: away.until}, err
 }

@@ -178,6 +178,21 @@ func TestHostThatFallsAsleepBeforeAnOutage_IsNotReported(t *testing.T) {
 		d.Sleep()
 		d.w.ChildDown()
 		d.w.At(time.Now().Add(15*time.Minute), d.w.ChildUp)
-		d.w.Always("the host is not reported", 30*time.Minute, func() bool { return blocked(d.Host) != v1alpha1.ReasonHostAway })
+		for range 8 {
+			d.w.Always("the host is not reported", 4*time.Minute, func() bool { return blocked(d.Host) != v1alpha1.ReasonHostAway })
+			d.w.StartController(sim.Flags{})
+		}
+	})
+}
+
+func TestKillSwitch_EndsTheReportAboutSSHInALongOutage(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
+		d.Move("ws-9")
+		d.spec(specKill)
+		d.w.Await("it is reported", 20*time.Minute, func() bool { return blocked(d.Host) != "" })
+		d.Sleep()
+		d.w.ChildDown()
+		d.w.Pass(7 * time.Minute)
+		require.Empty(t, blocked(d.Host))
 	})
 }
