@@ -168,6 +168,17 @@ write_quickly() {
   done
 }
 
+@test "a single denial does not end the tool, however long its attempt took" {
+  run --separate-stderr -0 timeout 120 bash -c 'source "$1"; node_name=ws-1 attempts=0
+    unset SECONDS
+    SECONDS=0
+    attempt() { ((SECONDS += 3600, ++attempts > 1)); }
+    read_error() { error="The request is invalid"; }
+    pause() { :; }
+    write_request' - "$TOOL"
+  [[ $stderr == *'carries the request' ]]
+}
+
 @test "a temporary error between denials does not start their time again" {
   answers '((n % 8)) && echo "The request is invalid" >&2 || echo "Error from server (TooManyRequests): later" >&2; exit 1'
   write_quickly

@@ -713,13 +713,16 @@ from_admission() { [[ $1 =~ ^'The '.*' is invalid'|' denied '(the )?request ]]; 
 # row, because an API server that is starting also denies requests. A policy or webhook gets more
 # time, because it also denies them while it cannot decide.
 write_request() {
-  local node_uid='' delay=50 refusals=0 denied_seconds=0 since=$SECONDS error last_error=''
+  local node_uid='' delay=50 refusals=0 denied_seconds=0 since=$SECONDS took error last_error=''
   until attempt; do
     read_error
     if ! refused "$error"; then
       refusals=0
     elif from_admission "$error"; then
-      (((denied_seconds += SECONDS - since) < ADMISSION_SECONDS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
+      # One slow attempt, or a suspend of the host, must not use up all of the time.
+      took=$((SECONDS - since))
+      denied_seconds=$((denied_seconds + (took < ADMISSION_SECONDS / 2 ? took : ADMISSION_SECONDS / 2)))
+      ((denied_seconds < ADMISSION_SECONDS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
     else
       ((++refusals < REFUSALS)) || die "$CANNOT_WRITE" "Node $node_name: $error"
     fi
