@@ -16,7 +16,8 @@ type ShutdownStatus struct {
 	// drainStartedAt is when the drain began; nodeDrainTimeout is counted from here.
 	// +optional
 	DrainStartedAt *metav1.MicroTime `json:"drainStartedAt,omitempty"`
-	// drainedAt is when the drain ended while the Node still had pods or used volumes.
+	// drainedAt is when the drain ended. It is only set if the Node still had pods or used volumes,
+	// or if the host did not answer over SSH.
 	// +optional
 	DrainedAt *metav1.MicroTime `json:"drainedAt,omitempty"`
 	// cordonedNodeUID is the UID of the Node that the controller cordoned for this removal. It is

@@ -82,10 +82,6 @@ func (r *Reconciler) reportDrain(s *scope, result metrics.Drain) {
 	if result == "" || hasDrainEnded(s.stored) || last.reason == v1alpha1.ReasonMachineDeleting {
 		return
 	}
-	stayedUp := s.hasReadyNode() && !s.node.OutOfService
-	if last.reason == v1alpha1.ReasonHostAway && stayedUp && !hasDrainEnded(&s.sm.Status) {
-		result = metrics.Drained // only the wait for the host took longer; pods would have set drainedAt
-	}
 	r.Metrics.Drain(result)
 	if result != metrics.DrainTimedOut {
 		return

@@ -11,6 +11,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/repair"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
@@ -97,7 +98,12 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (wait, error) {
 	if s.clusterDeleted() {
 		return wait{}, nil
 	}
-	return r.probeHost(ctx, s)
+	away, err := r.probeHost(ctx, s)
+	drained := s.hasReadyNode() && s.drainResult() == metrics.Drained
+	if away.message != "" && drained && !hasDrainEnded(&s.sm.Status) {
+		s.sm.Status.Shutdown.DrainedAt = new(times.Micro(s.now)) // the wait for the host is not part of the drain
+	}
+	return away, err
 }
 
 // timeout parses a timeout of the spec. The API server rejects invalid values, but older objects

@@ -1255,8 +1255,9 @@ spec:
                     format: date-time
                     type: string
                   drainedAt:
-                    description: drainedAt is when the drain ended while the Node
-                      still had pods or used volumes.
+                    description: |-
+                      drainedAt is when the drain ended. It is only set if the Node still had pods or used volumes,
+                      or if the host did not answer over SSH.
                     format: date-time
                     type: string
                   machineUID:
@@ -2637,8 +2638,9 @@ spec:
                     format: date-time
                     type: string
                   drainedAt:
-                    description: drainedAt is when the drain ended while the Node
-                      still had pods or used volumes.
+                    description: |-
+                      drainedAt is when the drain ended. It is only set if the Node still had pods or used volumes,
+                      or if the host did not answer over SSH.
                     format: date-time
                     type: string
                   machineUID:
