@@ -93,7 +93,8 @@ func awaitBootstrapData(_ context.Context, s *scope) (wait, error) {
 }
 
 // awaitHost delays the deletion of the Machine until its host answers, because a host that is off
-// cannot be cleaned. If the Cluster is being deleted, it does not wait.
+// cannot be cleaned. If the Cluster is being deleted, it does not wait. A drain that has finished is
+// recorded before the wait, which would otherwise count towards nodeDrainTimeout.
 func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (wait, error) {
 	if s.clusterDeleted() {
 		return wait{}, nil
@@ -101,7 +102,7 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (wait, error) {
 	away, err := r.probeHost(ctx, s)
 	drained := s.hasReadyNode() && s.drainResult() == metrics.Drained
 	if away.message != "" && drained && !hasDrainEnded(&s.sm.Status) {
-		s.sm.Status.Shutdown.DrainedAt = new(times.Micro(s.now)) // the wait for the host is not part of the drain
+		s.sm.Status.Shutdown.DrainedAt = new(times.Micro(s.now))
 	}
 	return away, err
 }
