@@ -31,7 +31,9 @@ func Current(t *testing.T) Tree {
 func Checkout(t *testing.T, commit string) Tree {
 	t.Helper()
 	current, tree := Current(t), Tree(t.TempDir())
-	if out, err := current.Command(t, "git", "archive", "--output="+tree.Path("source.tar"), commit).CombinedOutput(); err != nil {
+	// Before 1.7.5, .gitattributes did not keep git from giving the scripts CRLF.
+	archive := current.Command(t, "git", "-c", "core.autocrlf=false", "archive", "--output="+tree.Path("source.tar"), commit)
+	if out, err := archive.CombinedOutput(); err != nil {
 		stop := t.Skipf
 		if os.Getenv("CI") != "" {
 			stop = t.Fatalf
