@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -55,8 +54,8 @@ no credential or no entry to match, the agent keeps running and waits.`,
 // run connects the components. Each runs until the context ends. If the observer fails, the others
 // end, too.
 func run(ctx context.Context, env Env, o *options, poll bool, log *slog.Logger) error {
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	file := config.New(o.config, func(c reclaim.Config) error { return checkInit(ctx, env, c) }, log)
 	link := o.link(env)
 	beats := latest.New[struct{}]()
@@ -76,11 +75,12 @@ func run(ctx context.Context, env Env, o *options, poll bool, log *slog.Logger) 
 	linked, unlink := context.WithCancel(context.WithoutCancel(ctx)) // Reclaimer writes to the Node once more after ctx has ended
 	parts.Go(func() { link.Run(linked) })
 	parts.Go(func() { defer unlink(); agent.Run(ctx) })
-	parts.Go(func() { fail(observer.Run(ctx)) })
+	err := observer.Run(ctx)
+	stop()
 	parts.Wait()
 	n := observer.Counters()
 	log.Info("agent stopped", "execs", n.Execs, "gone", n.Gone, "overflows", n.Overflows, "blocked", n.Blocked)
-	return cause(ctx)
+	return err
 }
 
 // recordFile is in the unit's RuntimeDirectory, which systemd keeps across a restart and removes on
@@ -91,14 +91,6 @@ func recordFile(env Env, log *slog.Logger) watch.RecordFile {
 		return watch.RecordFile{}
 	}
 	return watch.RecordFile{Path: filepath.Join(dir, "record.json"), Log: log}
-}
-
-// cause returns why the components ended: nil after SIGTERM.
-func cause(ctx context.Context) error {
-	if err := context.Cause(ctx); !errors.Is(err, context.Canceled) {
-		return err
-	}
-	return nil
 }
 
 // reloadOnHangup reloads the configuration on SIGHUP.

@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"runtime"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// signaled returns a context like that of signal.NotifyContext after SIGTERM. In Go 1.26.0, its cause
+// is not context.Canceled.
+func signaled(t *testing.T) context.Context {
+	ctx, cancel := context.WithCancelCause(t.Context())
+	cancel(errors.New("terminated signal received"))
+	return ctx
+}
+
+func (h *host) runService(ctx context.Context) int {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0)) // the service changes it
+	missing := filepath.Join(h.t.TempDir(), "missing")
+	h.t.Setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path="+missing)
+	h.t.Setenv("NOTIFY_SOCKET", "")
+	return Run(ctx, h.env, []string{"run", "--poll", "--config", h.config(java), "--kubeconfig", missing})
+}
+
+func TestService_SucceedsAfterASignal(t *testing.T) {
+	h := newHost(t)
+	require.Equal(t, ExitOK, h.runService(signaled(t)), &h.err)
+	require.Contains(t, h.err.String(), "agent stopped")
+}
+
+func TestService_FailsIfItCannotWatch(t *testing.T) {
+	h := newHost(t)
+	h.env.Proc = filepath.Join(t.TempDir(), "missing")
+	require.Equal(t, ExitFailed, h.runService(t.Context()))
+	require.Contains(t, h.err.String(), "5spot-reclaim-agent: watching processes: ")
+}
+
+// After SIGTERM, sync may have to uninstall the agent. A slow Getenv stands in for that work.
+func TestSync_RunsToItsEndAfterASignal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHost(t)
+		h.env.Getenv = func(string) string {
+			<-time.After(time.Minute)
+			return ""
+		}
+		code := Run(signaled(t), h.env, []string{"sync"})
+		<-time.After(time.Hour) // lets an abandoned command end
+		require.Equal(t, ExitUsage, code, &h.err)
+		require.Contains(t, h.err.String(), "NODE_NAME and POD_NAMESPACE must be set")
+	})
+}
