@@ -3,6 +3,7 @@ package scheduledmachine
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -44,6 +45,15 @@ func (r *Reconciler) checkTemplates(ctx context.Context, s *scope) (wait, error)
 	return wait{}, nil
 }
 
+// templateFault returns a Fault if the dry run has refused a template of the current spec.
+func (s *scope) templateFault() error {
+	valid := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTemplatesValid)
+	if valid == nil || valid.ObservedGeneration != s.sm.Generation || mayJoin(valid.Reason) {
+		return nil
+	}
+	return &Fault{Reason: valid.Reason, Message: valid.Message}
+}
+
 // awaitsSchedule reports whether only the closed schedule keeps the machine out.
 func (s *scope) awaitsSchedule() bool {
 	return s.machine == nil && !s.sm.Status.InSchedule && s.sm.Spec.IsEnabled() && !s.sm.Spec.KillSwitch
@@ -79,7 +89,7 @@ func (r *Reconciler) tryTemplates(ctx context.Context, sm *v1alpha1.ScheduledMac
 		case fault.Reason == v1alpha1.ReasonInvalidSpec && tolerable:
 			result = no(v1alpha1.ReasonUnknownFields, "The machine joins without these fields until the template is edited. "+fault.Message)
 			tolerated = strings.TrimSpace(tolerated + " " + object.GetAnnotations()[v1alpha1.TemplateHashAnnotation])
-		case fault.Reason == v1alpha1.ReasonInvalidSpec, apierrors.IsInvalid(err):
+		case fault.Reason == v1alpha1.ReasonInvalidSpec, apierrors.IsInvalid(err), wrongType(err) != "":
 			return no(fault.Reason, fault.Message), tolerated
 		default:
 			return verdict{}, ""
@@ -100,10 +110,19 @@ func validationOf(sm *v1alpha1.ScheduledMachine, object *unstructured.Unstructur
 	return metav1.FieldValidationStrict
 }
 
-// refusalOf returns the Fault for an object that the API server did not create. An unknown field is
-// reported with the template that has it.
+// wrongType returns the part of a webhook's error that names a field with a value of the wrong type, or
+// "". The status code does not show that: for k0smotron's v1beta1 it is 500, as for a webhook that is down.
+func wrongType(err error) string {
+	return regexp.MustCompile(`cannot unmarshal .* field \S*spec\..*`).FindString(err.Error())
+}
+
+// refusalOf returns the Fault for an object that the API server did not create. An unknown or mistyped
+// field is reported with the template that has it.
 func refusalOf(sm *v1alpha1.ScheduledMachine, object *unstructured.Unstructured, err error) *Fault {
 	template := map[string]string{sm.Spec.BootstrapSpec.Kind: "spec.bootstrapSpec", sm.Spec.InfrastructureSpec.Kind: "spec.infrastructureSpec"}[object.GetKind()]
+	if field := wrongType(err); field != "" && template != "" {
+		return &Fault{Reason: v1alpha1.ReasonRefused, Message: template + ": " + field + "; write the value as that type, for example a string in quotes"}
+	}
 	_, fields, unknown := strings.Cut(err.Error(), "strict decoding error: ")
 	if !unknown || template == "" {
 		return &Fault{Reason: v1alpha1.ReasonRefused, Message: err.Error()}

@@ -51,6 +51,9 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 	if taken, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm)); err != nil || taken != nil {
 		return wait{message: creatingMessage, inJoinQueue: true}, err // the Machine is not in the cache yet
 	}
+	if err := s.templateFault(); err != nil {
+		return wait{}, err // before the probe, which would take its address from that template
+	}
 	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
 		return away, err
 	}
