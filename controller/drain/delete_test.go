@@ -1,0 +1,32 @@
+package drain
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/test/sim/apiserver"
+)
+
+// A StatefulSet gives the replacement of a pod the same name.
+func TestDeletePods_SparesAReplacementOnAnotherNode(t *testing.T) {
+	listed := []metav1.PartialObjectMetadata{item("db-0"), item("db-1")}
+	listed[0].UID, listed[1].UID = "unchanged", "replaced"
+	replacement := &corev1.Pod{ObjectMeta: listed[1].ObjectMeta, Spec: corev1.PodSpec{NodeName: "ws-2"}}
+	replacement.UID = "replacement"
+	api := apiserver.With(&corev1.Pod{ObjectMeta: listed[0].ObjectMeta, Spec: corev1.PodSpec{NodeName: "ws-1"}}, replacement)
+	children, key := childcluster.NewFake(), childcluster.ClusterKey{Namespace: "team-a", Name: "child"}
+	children.Connect(key, api, api)
+	connection, err := children.Get(key)
+	require.NoError(t, err)
+
+	require.NoError(t, DeletePods(t.Context(), connection, listed, NoGrace, Reclaimed))
+	var pods corev1.PodList
+	require.NoError(t, api.List(t.Context(), &pods))
+	require.Len(t, pods.Items, 1)
+	require.Equal(t, replacement.UID, pods.Items[0].UID)
+	require.Nil(t, pods.Items[0].DeletionTimestamp)
+}
