@@ -56,8 +56,9 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 	return errors.Join(err, p.print(list, func(to io.Writer) error { return p.writeLent(to, o, wanted, until) }))
 }
 
-// clusterNotes compares the machines with their child cluster.
-func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) (notes []string) {
+// clusterNotes compares the machines with their child cluster. After a signal it returns at once, even
+// during API discovery, which ignores the context.
+func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) []string {
 	c, err := p.connect(p.config)
 	if err != nil || cmd.Context().Err() != nil {
 		return nil // create reports the error, and after a signal only the result matters
@@ -68,6 +69,17 @@ func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) (notes [
 			return nil // writeLent reports this error
 		}
 	}
+	result := make(chan []string, 1)
+	go func() { result <- p.clusterWarnings(cmd, c, machines) }()
+	select {
+	case notes := <-result:
+		return notes
+	case <-cmd.Context().Done():
+		return nil
+	}
+}
+
+func (p *plugin) clusterWarnings(cmd *cobra.Command, c client.Client, machines []v1alpha1.ScheduledMachine) (notes []string) {
 	checker := &check.Checker{Client: c, Namespace: machines[0].Namespace}
 	// All machines of a command have the same cluster.
 	if warning := checker.PodSecurity(cmd.Context(), &machines[0], cmp.Or(p.podSecurityTimeout, defaultPodSecurityTimeout)); warning != "" {
