@@ -183,7 +183,7 @@ func (o *lendOptions) hosts(cmd *cobra.Command, names []string) (inventory.Inven
 	}
 	switch o.from {
 	case "":
-		fields[inventory.Name] = names[0]
+		fields[inventory.Name] = machineName(names[0])
 		host, err := inventory.New(fields, nil)
 		return inventory.Inventory{Hosts: []inventory.Host{host}}, err
 	case "-":

@@ -54,8 +54,7 @@ func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {
 		zone, _ := localZone()
 		return model, model.Set(map[string]any{"schedule.timezone": zone})
 	}
-	like = strings.TrimPrefix(like, "sm/")
-	if !strings.ContainsAny(like, `/\`) && !slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(like))) {
+	if !isManifest(like) {
 		return p.existing(ctx, like, "use --like with an existing machine or a manifest, or omit it")
 	}
 	manifest, err := os.Open(like)
@@ -68,6 +67,16 @@ func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {
 		return model, fmt.Errorf("--like %s: %w", like, err)
 	}
 	return model, nil
+}
+
+// isManifest reports whether the value of --like is a path. scheduledmachines/ws-1 is one if that file
+// exists, whereas ws-1 and sm/ws-1 always name a machine.
+func isManifest(like string) bool {
+	name := strings.TrimPrefix(like, "sm/")
+	if _, err := os.Stat(like); err != nil {
+		name = machineName(like)
+	}
+	return strings.ContainsAny(name, `/\`) || slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(name)))
 }
 
 func (p *plugin) existing(ctx context.Context, name, remedy string) (lend.Model, error) {
@@ -83,9 +92,10 @@ func (p *plugin) existing(ctx context.Context, name, remedy string) (lend.Model,
 }
 
 // machineName returns the name of the ScheduledMachine for one that is typed as in an inventory
-// (WS-1) or for kubectl (sm/ws-1).
+// (WS-1) or for kubectl (sm/ws-1, scheduledmachine.5spot.finos.org/ws-1).
 func machineName(typed string) string {
-	return strings.TrimPrefix(strings.ToLower(inventory.Clean(typed)), "sm/")
+	resource := regexp.MustCompile(`^(sm|scheduledmachines?)(\.v\w+)?(\.|\.5spot[a-z.]*)?/`)
+	return resource.ReplaceAllString(strings.ToLower(inventory.Clean(typed)), "")
 }
 
 // localZone returns the IANA name of the user's time zone. known is false if it returns the system's
