@@ -193,3 +193,24 @@ slow() {
   [ "$status" -eq 0 ]
   [ "$(annotation reason)" = "process-match: $OWN" ]
 }
+
+@test "the clean-up ends kubectl and its wrapper, but not a browser that was opened for a login" {
+  local real launch caller browser kubeconfig=$BATS_TEST_TMPDIR/login.conf
+  real=$(type -P kubectl)
+  stub browser-login 'sleep 900 >/dev/null & echo "$PPID $!" >"$0.pids"; wait'
+  cp "$CLUSTER/ws-1.conf" "$kubeconfig"
+  kubectl --kubeconfig "$kubeconfig" config set-credentials sso --exec-command=browser-login --exec-api-version=client.authentication.k8s.io/v1beta1
+  kubectl --kubeconfig "$kubeconfig" config set-context --current --user=sso
+  for launch in exec command 'timeout 900'; do
+    stub kubectl "$launch '$real' \"\$@\"; exit"
+    rm -f "$BATS_TEST_TMPDIR/bin/browser-login.pids"
+    background --config "$CONFIG" --node-name ws-1 --kubeconfig "$kubeconfig" --interval-ms 60000
+    eventually test -s "$BATS_TEST_TMPDIR/bin/browser-login.pids"
+    read -r caller browser <"$BATS_TEST_TMPDIR/bin/browser-login.pids"
+    PIDS+=("$browser")
+    kill "$WATCHER"
+    eventually gone "$WATCHER"
+    eventually gone "$caller"
+    [[ $(<"/proc/$browser/stat") == *') '[RSD]' '* ]]
+  done
+}

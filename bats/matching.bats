@@ -218,3 +218,13 @@ match_argv_substrings = ['com.intellij', '--game']"
   scan
   [ "$status" -eq 0 ]
 }
+
+# Without the job in prepare, bash 5 grows by 48 kB or more.
+@test "--dry-run does not grow during 1,000 scans" {
+  run -0 bash -c 'source "$1"; dry_run=1; prepare
+    for scans in 100 1000; do
+      while ((scans--)); do collect true; done
+      while read -r key kb _; do [[ $key != Anonymous: ]] || echo "$kb"; done <"/proc/$$/smaps_rollup"
+    done' - "$TOOL"
+  ((lines[0] > 0 && lines[1] - lines[0] < 24))
+}

@@ -901,15 +901,18 @@ reporter='' scratch=''
 
 make_scratch() { scratch=$(mktemp -d) || die "$CANNOT_WRITE" "no temporary directory for kubectl; set TMPDIR to one that can be written"; }
 
-# kill_tree kills a process and its descendants, because kubectl may be a wrapper. A stopped process
-# starts no further ones. pgrep is not used, because it can hang, and the request may be waiting.
+# kill_tree kills kubectl and the wrappers above it. It spares the children of kubectl, such as a
+# browser for a login. A wrapper has one thread, and kubectl has several. A stopped process starts no
+# further ones. pgrep is not used, because it can hang, and the request may be waiting.
 kill_tree() {
   local pid line state parent flags threads started
   kill -STOP "$1" || return
-  for pid in /proc/[0-9]*; do
-    read -r -n 48 line <"$pid/stat" # includes the parent; read_stat is too slow for all processes
-    if [[ ${line-} == *" $1 "* ]] && read_stat "${pid#/proc/}" && ((parent == $1)); then kill_tree "${pid#/proc/}"; fi
-  done
+  if read_stat "$1" && ((threads == 1)); then
+    for pid in /proc/[0-9]*; do
+      read -r -n 48 line <"$pid/stat" # includes the parent; read_stat is too slow for all processes
+      if [[ ${line-} == *" $1 "* ]] && read_stat "${pid#/proc/}" && ((parent == $1)); then kill_tree "${pid#/proc/}"; fi
+    done
+  fi
   kill -KILL "$1"
 }
 
@@ -929,6 +932,7 @@ clean_up() {
 } 2>/dev/null
 
 prepare() {
+  (:) # until its first job, bash 5 keeps a record of every process substitution, which slows each scan
   trap clean_up EXIT
   trap 'exit 129' HUP
   trap 'exit 130' INT
