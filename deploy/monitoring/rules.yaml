@@ -106,7 +106,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "Workstations take {{ $value | humanizeDuration }} to leave their cluster after a request"
-            description: "The Node should be gone within a second, but custom clean-up commands with a kubelet older than 1.37 can delay that beyond five seconds. Compare the steps in the dashboard, and the child clusters' API servers."
+            description: "The Node should be gone within a second, but custom clean-up commands with a kubelet older than 1.37 can delay that beyond five seconds. So can an attached volume, which needs no action. Otherwise, compare the steps in the dashboard, and the child clusters' API servers."
             runbook_url: docs/on-call.md#fivespotslowremoval
         - alert: FiveSpotChildClusterLost
           expr: max by (cluster, namespace) (fivespot_child_clusters{state="lost"}) > 0
