@@ -132,6 +132,9 @@ func (s *scope) machineReady() verdict {
 // explainFailure returns the likely cause of a join that has failed although the host answers, or "".
 func explainFailure(s *scope) string {
 	if failure := s.joinFailure(); failure != "" && s.host.Answers {
+		if fault := s.templateFault(); fault != nil {
+			return fault.Error() // the edit that was meant to repair the join cannot take effect
+		}
 		return k0smotron.ExplainFailure(s.sm.Namespace, failure)
 	}
 	return ""

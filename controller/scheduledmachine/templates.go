@@ -121,7 +121,7 @@ func wrongType(err error) string {
 func refusalOf(sm *v1alpha1.ScheduledMachine, object *unstructured.Unstructured, err error) *Fault {
 	template := map[string]string{sm.Spec.BootstrapSpec.Kind: "spec.bootstrapSpec", sm.Spec.InfrastructureSpec.Kind: "spec.infrastructureSpec"}[object.GetKind()]
 	if field := wrongType(err); field != "" && template != "" {
-		return &Fault{Reason: v1alpha1.ReasonRefused, Message: template + ": " + field + "; write the value as that type, for example a string in quotes"}
+		return &Fault{Reason: v1alpha1.ReasonRefused, Message: template + ": " + field + "; write the value as that type, with quotes only around strings"}
 	}
 	_, fields, unknown := strings.Cut(err.Error(), "strict decoding error: ")
 	if !unknown || template == "" {

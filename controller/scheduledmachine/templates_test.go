@@ -3,12 +3,14 @@ package scheduledmachine
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -104,4 +106,28 @@ func TestTemplates_RefusalLeavesAMachineToItsSchedule(t *testing.T) {
 	d.now = monday.Add(12 * time.Hour)
 	d.reconcile()
 	require.Equal(t, v1alpha1.PhaseShuttingDown, d.stored().Status.Phase)
+}
+
+func TestTemplates_RefusalWakesNoHost(t *testing.T) {
+	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) {
+		sm.Spec.WakeOnLAN = &v1alpha1.WakeOnLAN{MACAddress: "02:00:00:00:00:01", Address: "192.0.2.255"}
+	})
+	packets := 0
+	d.up, d.reconciler.Hosts.Send = false, func(context.Context, netip.AddrPort, []byte) error { packets++; return nil }
+	d.editSpec(errQuotedPort)
+	require.Zero(t, packets)
+	d.editSpec(nil)
+	require.Positive(t, packets)
+}
+
+func TestExplainFailure_NamesARefusedTemplate(t *testing.T) {
+	d := newFixture(t)
+	d.reconcile()
+	s := newScope(d.stored(), d.now)
+	s.machine, s.host.Answers = d.machine(), true
+	s.infrastructure = &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"failureMessage": "failed to connect to host: dial tcp: i/o timeout"}}}
+	require.Contains(t, explainFailure(s), "firewall")
+	d.editSpec(errQuotedPort)
+	s.sm = d.stored()
+	require.Equal(t, errQuotedPort.Error(), explainFailure(s))
 }
