@@ -125,6 +125,7 @@ func (c *Checker) addresses() []Finding {
 // host only warns, because workstations are often off.
 func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 	const next = "switch the host on, or correct its address or the firewall"
+	valid := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionTemplatesValid)
 	switch address, _ := sshOf(sm); {
 	case sm.Status.WakeSuspension() != "":
 		return nil // the check "waking" has the cause
@@ -132,6 +133,8 @@ func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 		return warning("the SSH port is unreachable from the controller", next)
 	case address == "" || c.Probe == nil:
 		return nil
+	case valid != nil && valid.Status == metav1.ConditionFalse && valid.Reason != v1alpha1.ReasonUnknownFields:
+		return nil // the check "templates" has the cause, which may be a mistyped port
 	case !c.Probe(ctx, address):
 		return warning("the SSH port is unreachable from this computer", next)
 	}

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -42,5 +43,14 @@ func TestAgent_IsAnErrorBetweenTwoMachines(t *testing.T) {
 	for reason, want := range map[string]string{"BackingOff": "error being replaced", "Retrying": "ok none needed"} {
 		sm := fromYAML[machine](t, "spec: {killIfCommands: [idea]}, status: {replacement: {reason: AgentNotArmed}, conditions: [{type: Replacement, reason: "+reason+"}]}")
 		require.Contains(t, fmt.Sprint((&Checker{}).agent(&sm)), want)
+	}
+}
+
+func TestHost_IsNotBlamedForAnInvalidTemplate(t *testing.T) {
+	c := &Checker{Probe: func(context.Context, string) bool { return false }}
+	for condition, warnings := range map[string]int{"'True', reason: Accepted": 1, "'False', reason: UnknownFields": 1, "'False', reason: Refused": 0} {
+		sm := fromYAML[machine](t, "spec: {infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachine, spec: {address: ws-1.test}}}, "+
+			"status: {conditions: [{type: TemplatesValid, status: "+condition+"}]}")
+		require.Len(t, c.host(t.Context(), &sm), warnings, condition)
 	}
 }
