@@ -12,9 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Commits returns the commits of the versions 1.0.0 to 1.7.5.
+// Commits returns the commits of the versions 1.0.0 to 1.7.6.
 func Commits() []string {
-	return []string{"1a674e5", "e7c6a12", "73200f6", "6916d6b", "75e50ae", "48f326d", "9440dd5", "7818451", "a05046b", "6708d41", "516fc46", "5167927", "7a01c69"}
+	return []string{
+		"1a674e5", "e7c6a12", "73200f6", "6916d6b", "75e50ae", "48f326d", "9440dd5",
+		"7818451", "a05046b", "6708d41", "516fc46", "5167927", "7a01c69", "f72aa70",
+	}
 }
 
 // Tree is a directory with the sources of one version.
@@ -32,7 +35,7 @@ func Checkout(t *testing.T, commit string) Tree {
 	t.Helper()
 	current, tree := Current(t), Tree(t.TempDir())
 	// Before 1.7.5, .gitattributes did not keep git from giving the scripts CRLF.
-	archive := current.Command(t, "git", "-c", "core.autocrlf=false", "archive", "--output="+tree.Path("source.tar"), commit)
+	archive := current.Command(t, "git", "-c", "core.autocrlf=false", "-c", "core.eol=lf", "archive", "--output="+tree.Path("source.tar"), commit)
 	if out, err := archive.CombinedOutput(); err != nil {
 		stop := t.Skipf
 		if os.Getenv("CI") != "" {
