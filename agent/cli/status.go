@@ -149,6 +149,17 @@ func newConfigStatus(ctx context.Context, env Env, path string) configStatus {
 	return configStatus{File: path, Hash: c.Hash(), Commands: len(c.MatchCommands), Substrings: len(c.MatchArgvSubstrings), LendWhileLocked: file.LendWhileLocked}
 }
 
+// usesOtherConfig reports whether the service runs without the file that status has read. The unit
+// hides some files that root can read, such as those in home directories.
+func (s status) usesOtherConfig() bool {
+	if s.Agent == nil || s.Configuration.Hash == "" || s.Agent.ConfigHash == s.Configuration.Hash {
+		return false
+	}
+	isRunning := s.Agent.State == reclaim.StateArmed || s.Agent.State == reclaim.StateInert
+	isShellTool := s.Agent.Version == "reclaim-on-match.sh" // which reports no hash
+	return isRunning && !isShellTool
+}
+
 func (s status) code() int {
 	switch {
 	case s.Configuration.refused:
@@ -159,6 +170,8 @@ func (s status) code() int {
 		return ExitNotLent
 	case s.Request != nil:
 		return ExitLeaving
+	case s.usesOtherConfig() && s.Agent.State == reclaim.StateInert && s.Configuration.Commands+s.Configuration.Substrings > 0:
+		return ExitFailed
 	case s.Agent != nil && !s.Silent && (s.Agent.State == reclaim.StateArmed || s.Agent.State == reclaim.StateInert) && s.Node.Standing == node.Present:
 		return ExitOK
 	}
@@ -188,6 +201,9 @@ func printStatus(out io.Writer, s status) error {
 		row("agent", "%s, mode %s, version %s, configuration %s", a.State, orNone(a.Mode), orNone(a.Version), orNone(a.ConfigHash))
 		if s.Silent {
 			row("silent", "no report since %s; see `systemctl status 5spot-reclaim-agent`", a.RenewedAt)
+		}
+		if s.usesOtherConfig() {
+			row("not in use", "the service does not use %s; see `sudo journalctl -u 5spot-reclaim-agent`", s.Configuration.File)
 		}
 		if len(a.AlreadyRunning) > 0 {
 			row("already running", "%q: triggers a reclaim the next time a matching program starts", a.AlreadyRunning)
