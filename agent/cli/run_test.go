@@ -20,12 +20,12 @@ func signaled(t *testing.T) context.Context {
 	return ctx
 }
 
-func (h *host) runService(ctx context.Context) int {
+func (h *host) runService(ctx context.Context, flags ...string) int {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0)) // the service changes it
 	missing := filepath.Join(h.t.TempDir(), "missing")
 	h.t.Setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path="+missing)
 	h.t.Setenv("NOTIFY_SOCKET", "")
-	return Run(ctx, h.env, []string{"run", "--poll", "--config", h.config(java), "--kubeconfig", missing})
+	return Run(ctx, h.env, append([]string{"run", "--poll", "--config", h.config(java), "--kubeconfig", missing}, flags...))
 }
 
 func TestService_SucceedsAfterASignal(t *testing.T) {
@@ -54,4 +54,14 @@ func TestSync_RunsToItsEndAfterASignal(t *testing.T) {
 		require.Equal(t, ExitUsage, code, &h.err)
 		require.Contains(t, h.err.String(), "NODE_NAME and POD_NAMESPACE must be set")
 	})
+}
+
+// The API server answers no write, so the log shows whether the service has waited for the last one.
+func TestService_WritesItsStopBeforeItExits(t *testing.T) {
+	ctx, terminate := context.WithCancel(t.Context())
+	defer terminate()
+	h := newHost(t)
+	kubeconfig := h.serveNode(`"5spot.finos.org/reclaim-agent-state":"{}"`, terminate)
+	require.Equal(t, ExitOK, h.runService(ctx, "--log-level=debug", "--node-name=ws-1", "--skip-host-id-check", "--kubeconfig", kubeconfig), &h.err)
+	require.Regexp(t, `(?s)state annotation not written[^\n]*deadline.*agent stopped`, h.err.String())
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -208,6 +209,14 @@ func (n *notices) logged() string {
 	return n.log.String()
 }
 
+// wallClock is a clock whose time can be changed without affecting its timers.
+type wallClock struct {
+	clock.RealClock
+	offset atomic.Int64
+}
+
+func (c *wallClock) Now() time.Time { return time.Now().Add(time.Duration(c.offset.Load())) }
+
 // agent is a running Reclaimer with fake dependencies.
 type agent struct {
 	t *testing.T
@@ -217,6 +226,7 @@ type agent struct {
 	*memory
 	guard     *fakeGuard
 	desk      *fakeDesk
+	clock     *wallClock
 	beats     chan struct{}
 	config    fakeConfig
 	first     config.Snapshot
@@ -238,6 +248,7 @@ func start(t *testing.T, change ...func(*agent)) *agent {
 		memory:  &memory{},
 		guard:   &fakeGuard{},
 		desk:    &fakeDesk{changes: make(chan desk.Presence)},
+		clock:   &wallClock{},
 		first:   javaConfig,
 		beats:   make(chan struct{}),
 		config:  make(fakeConfig),
@@ -245,7 +256,7 @@ func start(t *testing.T, change ...func(*agent)) *agent {
 	for _, c := range change {
 		c(a)
 	}
-	r := New(Options{Observer: a.fakeObserver, Record: a.memory, Beats: a.beats, Config: a.config, Node: a.fakeNode, Notifier: a.notices, Clock: clock.RealClock{},
+	r := New(Options{Observer: a.fakeObserver, Record: a.memory, Beats: a.beats, Config: a.config, Node: a.fakeNode, Notifier: a.notices, Clock: a.clock,
 		Guard: a.guard, Desk: a.desk, Log: slog.New(slog.NewTextHandler(a.notices, nil)), Version: "v1", Installed: func() bool { return a.installed }})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})

@@ -37,6 +37,17 @@ func TestState_IsRenewedOnlyWhileArmed(t *testing.T) {
 	})
 }
 
+func TestState_IsRenewedAfterTheClockIsSetBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		a.clock.offset.Store(int64(-time.Hour))
+		<-time.After(reclaim.RenewInterval)
+		a.turn()
+		synctest.Wait()
+		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), a.clock.Now().UTC().Format(time.RFC3339))
+	})
+}
+
 func TestState_ReportsAnOwnList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := armed(t)
