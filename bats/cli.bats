@@ -29,6 +29,19 @@ scan() { run --separate-stderr "$TOOL" --once --dry-run --config "$CONFIG" "$@";
   [[ $stderr == *'nothing matched'* ]]
 }
 
+@test "it works where sh is bash" {
+  ln -s "$BASH" "$BATS_TEST_TMPDIR/sh"
+  run -1 "$BATS_TEST_TMPDIR/sh" "$TOOL" --once --dry-run --config "$CONFIG"
+  [[ $output == *'nothing matched'* ]]
+}
+
+@test "another shell gives exit status 6 and one sentence that names bash" {
+  command -v dash || cannot 'dash is not installed'
+  run -6 dash "$TOOL" --once --dry-run --config "$CONFIG"
+  [ "${#lines[@]}" -eq 1 ]
+  [[ $output == *'needs bash'* ]]
+}
+
 @test "an invalid argument gives exit status 2 and one sentence with the remedy" {
   local arguments
   for arguments in '--frequency 3' 'stray' '--config' '--interval-ms 9' '--interval-ms 60001' '--interval-ms 0x20' '--interval-ms -5' \

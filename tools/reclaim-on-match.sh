@@ -3,6 +3,11 @@
 # programs runs. It is meant for trials: a single file that shows what the agent would do, without
 # an installation. Matching and the request are the same as the agent's, as tested by
 # testdata/conformance. --help has the limits of bash and pgrep.
+if [ -z "${BASH_VERSION-}" ]; then
+  echo 'reclaim-on-match: this script needs bash 4.4 or later; start it with bash instead of sh' >&2
+  exit 6 # CANNOT_WATCH
+fi
+set +o posix # as sh, bash before 5.1 has no process substitution
 set -uo pipefail
 # Bytes, not characters: the kernel cuts command names by bytes, and entries are compared by bytes.
 export LC_ALL=C TZ=UTC0
