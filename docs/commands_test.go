@@ -1,7 +1,10 @@
 package docs
 
 import (
+	"debug/elf"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -67,4 +70,22 @@ func TestArgoCD_IgnoresTheRuntimeFields(t *testing.T) {
 	require.Equal(t, []map[string]any{{"group": "5spot.finos.org", "kind": "ScheduledMachine", "jsonPointers": []any{
 		"/spec/enabled", "/spec/killSwitch", "/spec/schedule/enabled", "/spec/schedule/except", "/spec/schedule/openUntil",
 	}}}, ignored)
+}
+
+// NoExecPaths= in the agent's unit forbids the dynamic loader.
+func TestGoInstall_LinksTheAgentStatically(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the agent")
+	}
+	commands := submatches("`([^`]*go install [^`]*?)\\./cmd/", read(t, "guides/install.md"))
+	require.Len(t, commands, 1)
+	bin := t.TempDir()
+	install := exec.CommandContext(t.Context(), "sh", "-c", commands[0]+"../cmd/5spot-reclaim-agent")
+	install.Env = append(os.Environ(), "GOBIN="+bin, "CGO_ENABLED=1", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false -buildmode=pie")
+	out, err := install.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	agent, err := elf.Open(filepath.Join(bin, "5spot-reclaim-agent"))
+	require.NoError(t, err)
+	defer agent.Close()
+	require.Nil(t, agent.Section(".interp"), "the agent needs a dynamic loader")
 }
