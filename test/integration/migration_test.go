@@ -78,13 +78,20 @@ func testOrigin(t *testing.T, o origin) {
 	sh(t, `kubectl apply -f earlier-crd.yaml; rm -r cache`)
 	require.NoError(t, shared.Management.AwaitCRDs(t.Context()))
 	lent := createObject(t, scheduledMachine(t, o.version, o.name, o.lent))
-	disabled := createObject(t, scheduledMachine(t, o.version, o.name+"-off", o.disabled))
+	disabled := scheduledMachine(t, o.version, o.name+"-off", o.disabled)
+	unstructured.RemoveNestedField(disabled.Object, "spec", "killIfCommands") // a server
+	createObject(t, disabled)
 	specs := map[*unstructured.Unstructured]any{lent: lent.DeepCopy().Object["spec"], disabled: disabled.DeepCopy().Object["spec"]}
 	machine := joinAsBefore(t, lent, o.commit == "")
 	uid := machine.GetUID()
 
 	if o.commit == "" {
-		sh(t, documented(t, "guides/versions.md", "Migrate from the Rust version")+documented(t, "guides/versions.md", "What differs afterwards"))
+		for _, section := range []string{"Migrate from the Rust version", "What differs afterwards", "Servers and the defaults for hosts"} {
+			sh(t, documented(t, "guides/versions.md", section))
+		}
+		const settings = " -o jsonpath={.spec.hostPriority},{.spec.memoryReserve}"
+		require.Equal(t, "Normal,0%", sh(t, "kubectl -n "+testenv.Namespace+" get sm "+disabled.GetName()+settings))
+		require.Equal(t, ",", sh(t, "kubectl -n "+testenv.Namespace+" get sm "+lent.GetName()+settings), "a workstation keeps the defaults")
 	} else {
 		sh(t, "kubectl apply --server-side --force-conflicts -f install-management.yaml")
 	}

@@ -63,7 +63,8 @@ func agentState(sm *machine) []Finding {
 	required, _ := sm.AgentCheck()
 	switch {
 	case len(sm.Spec.KillIfCommands) == 0:
-		return warning("no program is configured to reclaim the machine", "set spec.killIfCommands if someone works at this host")
+		return warning("no program is configured to reclaim the machine",
+			"set spec.killIfCommands if someone works at this host; for a server, see docs/start/scheduledmachine.md#lend-a-server")
 	case sm.Status.NodeRef == nil:
 		return ok("none needed without a Node")
 	case required == v1alpha1.AgentCheckOff:
