@@ -33,13 +33,17 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 		"bootstrapSpec.spec.version": lend.K0sVersion(inventory.Clean(o.k0sVersion)),
 		"killIfCommands":             o.entries(),
 	})
-	if err != nil || o.like != "" || o.cluster != "" && o.k0sVersion != "" {
+	clusterIsKnown := o.cluster != "" && o.k0sVersion != ""
+	if err != nil || o.like != "" || clusterIsKnown && o.dryRun == "client" {
 		return model, err
 	}
 	m, err := p.machines(editRole)
 	if err != nil && o.dryRun == "client" {
 		return model, fmt.Errorf("%w; without a cluster, give --cluster-name and --k0s-version", err)
 	} else if err != nil {
+		return model, err
+	}
+	if err := model.UseServedVersions(m.RESTMapper()); err != nil || clusterIsKnown {
 		return model, err
 	}
 	return model, model.Discover(ctx, m, m.namespace)

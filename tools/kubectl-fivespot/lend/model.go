@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -55,6 +56,22 @@ func Sample() (Model, error) {
 		"bootstrapSpec.apiVersion":      "bootstrap.cluster.x-k8s.io/v1beta1",
 		"infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1",
 	})
+}
+
+// UseServedVersions moves each template of the sample to k0smotron's v1beta2 if the cluster serves
+// that version, and no longer serves v1beta1.
+func (m Model) UseServedVersions(mapper meta.RESTMapper) error {
+	fields := map[string]any{}
+	for _, template := range []string{"bootstrapSpec", "infrastructureSpec"} {
+		kind := schema.FromAPIVersionAndKind(m.Field(template+".apiVersion"), m.Field(template+".kind"))
+		if _, err := mapper.RESTMapping(kind.GroupKind(), kind.Version); !meta.IsNoMatchError(err) {
+			continue // if the cluster is unreachable, the next request reports that
+		}
+		if newer, err := mapper.RESTMapping(kind.GroupKind(), "v1beta2"); err == nil {
+			fields[template+".apiVersion"] = newer.GroupVersionKind.GroupVersion().String()
+		}
+	}
+	return m.Set(fields)
 }
 
 // Parse returns the first ScheduledMachine of a manifest, which may be a List, and UTF-16 as PowerShell
