@@ -31,7 +31,7 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 	report.add("templates", append(every(c.templates), c.K0sVersions(ctx, c.machines).Findings...)...)
 	report.add("ssh-keys", every(func(sm *machine) []Finding { return c.sshKey(ctx, sm) })...)
 	report.add("addresses", c.addresses()...)
-	report.add("hosts", every(func(sm *machine) []Finding { return c.host(ctx, sm) })...)
+	report.add("hosts", every(func(sm *machine) []Finding { return append(sudo(sm), c.host(ctx, sm)...) })...)
 	joined := c.joinedHosts(ctx)
 	report.add("isolation", every(func(sm *machine) []Finding { return append(isolation(sm), joined(sm)...) })...)
 	report.add("networking", every(networking)...)
@@ -120,6 +120,22 @@ func (c *Checker) addresses() []Finding {
 		return about(warning("the same SSH address is used more than once", "correct the address, unless the schedules never overlap"), twice...)
 	}
 	return ok("none is used twice in " + c.place())
+}
+
+// sudo only warns, because a user with another name than root can have UID 0.
+func sudo(sm *machine) []Finding {
+	remote, err := capi.InfrastructureOf(sm, nil)
+	if err != nil || remote.GetKind() != "RemoteMachine" {
+		return nil
+	}
+	spec, _, _ := unstructured.NestedMap(remote.Object, "spec")
+	user, _ := spec["user"].(string)
+	pool, _ := spec["pool"].(string) // a pool has its own logins
+	if user == "" || user == "root" || spec["useSudo"] == true || pool != "" {
+		return nil
+	}
+	return warning("the SSH user is not root and useSudo is not set, so the host cannot join unless that user has UID 0",
+		"set spec.infrastructureSpec.spec.useSudo to true, and give the user passwordless sudo")
 }
 
 // host only warns, because workstations are often off.

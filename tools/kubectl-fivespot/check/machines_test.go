@@ -3,10 +3,13 @@ package check
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
 func TestProgress_IsAnErrorOnlyIfAnAdministratorHasToAct(t *testing.T) {
@@ -53,4 +56,27 @@ func TestHost_IsNotBlamedForAnInvalidTemplate(t *testing.T) {
 			"status: {conditions: [{type: TemplatesValid, status: "+condition+"}]}")
 		require.Len(t, c.host(t.Context(), &sm), warnings, condition)
 	}
+}
+
+func TestFleet_WarnsAboutALoginWithoutSudo(t *testing.T) {
+	for login, warns := range map[string]bool{
+		"address: a, user: ubuntu":                   true,
+		"address: a, user: ubuntu, useSudo: false":   true,
+		"address: a, user: ubuntu, provisionJob: {}": true,
+		"address: a, user: ubuntu, useSudo: true":    false,
+		"address: a, user: root":                     false,
+		"address: a":                                 false,
+		"pool: desks, user: ubuntu":                  false,
+	} {
+		sm := fromYAML[machine](t, "spec: {infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachine, spec: {"+login+"}}}")
+		var report Report
+		(&Checker{Client: fake.NewFakeClient(), machines: []machine{sm}}).fleet(t.Context(), &report)
+		require.Equal(t, warns, slices.ContainsFunc(report.Findings, func(f Finding) bool {
+			return f.Check == "hosts" && f.Level == Warning && strings.Contains(f.Next, "useSudo")
+		}), login)
+	}
+}
+
+func TestAgent_LeadsToTheSectionOnServers(t *testing.T) {
+	require.Regexp(t, "warning .*docs/start/scheduledmachine.md#lend-a-server", fmt.Sprint((&Checker{}).agent(&machine{})))
 }
