@@ -120,8 +120,8 @@ func (r *Reconciler) awaitVolumes(ctx context.Context, s *scope) (time.Duration,
 }
 
 // awaitKubelet keeps the Node while its kubelet has to kill the pods, because no clean-up of the
-// host does that now. Without its Node, kubelet 1.34 needs 13 s for that instead of 4 s. Kubelet
-// 1.37 does not need its Node.
+// host does that now. Without its Node, kubelet 1.34 takes several times as long to kill them.
+// Kubelet 1.37 does not need its Node.
 func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration, error) {
 	node := s.node(ctx)
 	if node == nil || !r.within(s.steps.ObservedAt, r.PodKillWait) {
@@ -129,7 +129,7 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 	}
 	kubelet, err := version.ParseGeneric(node.KubeletVersion)
 	stalls := err == nil && kubelet.LessThan(version.MajorMinor(1, 37))
-	if !stalls || r.hostKillsPods(ctx, s) || !r.kubeletNeedsTime(s) {
+	if !stalls || r.hostKillsPods(ctx, s) || !r.waitForPodDeletes(s) {
 		return 0, nil
 	}
 	if s.cleared() != nil || s.podsAlive > 0 {

@@ -27,12 +27,21 @@ const (
 	minClearingTimeout = time.Second
 )
 
-// startClearing cordons the Node, unless it is deleted, and marks and deletes its pods, even if the
-// cordon fails. It sets s.marked, s.giveWay, s.cleared and s.clearingDeadline.
+// startClearing starts to clear the Node in the background, in this order:
 //
-// If the host kills the pods, their deletes would only slow down those of Node and Machine, which
-// have it do so. They are then postponed until s.cleared is called. During concurrent removals the
-// cordon is postponed too, because it needs no request once the Node is gone.
+//  1. It cordons the Node, unless that is deleted. The next steps neither wait for the cordon nor
+//     depend on its success.
+//  2. It lists the pods and marks them with the condition DisruptionTarget. s.marked is closed when
+//     that is done, or after markLimit.
+//  3. If the host kills the pods itself, it waits for the end of the head start. Deleting the Node
+//     and the Machine is what makes the host kill them, and the pods' deletes would delay that.
+//  4. It deletes the pods.
+//
+// During concurrent removals, the cordon also waits for the end of the head start, because it needs
+// no request once the Node is gone.
+//
+// s.giveWay waits for the deletes of concurrent removals. s.cleared ends the head start, and waits
+// for all steps. s.clearingDeadline limits that wait in waitForPodDeletes.
 func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 	if !s.onChild() {
 		s.giveWay, s.cleared = func() {}, func() error { return nil }
@@ -83,9 +92,10 @@ func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
 	}
 }
 
-// kubeletNeedsTime reports whether to wait for the kubelet to kill the pods. If so, the requests
-// of startClearing have ended.
-func (r *Reconciler) kubeletNeedsTime(s *scope) bool {
+// waitForPodDeletes blocks until the requests of startClearing have ended, for at most
+// podDeleteTimeout. It reports whether they have ended and the kubelet still needs time to kill the
+// pods.
+func (r *Reconciler) waitForPodDeletes(s *scope) bool {
 	if !s.onChild() {
 		return false
 	}
