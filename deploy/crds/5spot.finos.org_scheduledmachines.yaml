@@ -320,7 +320,8 @@ spec:
                 description: |-
                   killIfCommands lists the programs that reclaim the machine. When one starts on the host, the pods
                   are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
-                  name or any part of the arguments. An entry of the form comm:NAME, such as comm:code, matches the
+                  name or any part of the arguments. A plain entry with a space or a slash is only searched for in
+                  the arguments. An entry of the form comm:NAME, such as comm:code or comm:Web Content, matches the
                   command name only. If the list is empty, no agent is installed and reclaim requests are ignored.
                 items:
                   maxLength: 256
@@ -515,9 +516,10 @@ spec:
                 description: |-
                   returnAfter is how long a reclaimed machine stays out if afterReclaim is Return, for example
                   30m, 12h or 2d (at most 7d). The machine then rejoins once its schedule is open and no listed
-                  program is running. A repeated reclaim doubles the previous hold, to between 10 minutes and 7
-                  days. A reclaim counts as repeated if the Machine was created within an hour after the previous
-                  hold ended, and joined less than an hour ago. Default: 12h.
+                  program is running. After a repeated reclaim, the hold is at least twice the time for which the
+                  machine was last held, and between 10 minutes and 7 days. A reclaim counts as repeated if the
+                  Machine was created within an hour after the previous hold ended, and joined less than an hour
+                  ago. Default: 12h.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
@@ -1703,7 +1705,8 @@ spec:
                 description: |-
                   killIfCommands lists the programs that reclaim the machine. When one starts on the host, the pods
                   are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
-                  name or any part of the arguments. An entry of the form comm:NAME, such as comm:code, matches the
+                  name or any part of the arguments. A plain entry with a space or a slash is only searched for in
+                  the arguments. An entry of the form comm:NAME, such as comm:code or comm:Web Content, matches the
                   command name only. If the list is empty, no agent is installed and reclaim requests are ignored.
                 items:
                   maxLength: 256
@@ -1898,9 +1901,10 @@ spec:
                 description: |-
                   returnAfter is how long a reclaimed machine stays out if afterReclaim is Return, for example
                   30m, 12h or 2d (at most 7d). The machine then rejoins once its schedule is open and no listed
-                  program is running. A repeated reclaim doubles the previous hold, to between 10 minutes and 7
-                  days. A reclaim counts as repeated if the Machine was created within an hour after the previous
-                  hold ended, and joined less than an hour ago. Default: 12h.
+                  program is running. After a repeated reclaim, the hold is at least twice the time for which the
+                  machine was last held, and between 10 minutes and 7 days. A reclaim counts as repeated if the
+                  Machine was created within an hour after the previous hold ended, and joined less than an hour
+                  ago. Default: 12h.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:

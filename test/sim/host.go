@@ -49,7 +49,7 @@ type Host struct {
 	Hostname string
 	// Capacity is how many pods the scheduler keeps on its Node. The default is 3.
 	Capacity int
-	// Renews has an armed agent renew its state, which a released agent does not. The default is true
+	// Renews makes an armed agent renew its state, as agents do since 1.2.0. The default is true
 	// unless the World has an Observer.
 	Renews bool
 	// SetUpTime is how long the commands of a join take. The default is five seconds.
