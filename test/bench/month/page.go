@@ -90,15 +90,26 @@ func invariants(t *testing.T, seeds, machines int) invariantResult {
 	return result
 }
 
+// incidentResult has a row for each incident that was slow, and a summary of the others.
 type incidentResult struct {
 	Count, WithinTenSeconds int
 	Rows                    string
+	Others                  []string
+	// Beside, Back and Joins are the worst figures of Others.
+	Beside, Back time.Duration
+	Joins        int
 }
 
 func (r *incidentResult) add(name string, o outcome) {
 	r.Count++
-	if o.beside <= 10*time.Second {
+	podsEndedSoon := o.beside <= 10*time.Second
+	if podsEndedSoon {
 		r.WithinTenSeconds++
+	}
+	if podsEndedSoon && o.back <= 5*time.Minute {
+		r.Others = append(r.Others, name)
+		r.Beside, r.Back, r.Joins = max(r.Beside, o.beside), max(r.Back, o.back), max(r.Joins, o.joins)
+		return
 	}
 	r.Rows += fmt.Sprintf("| %s | %.1f s | %.0f min | %d |\n", name, o.beside.Seconds(), o.back.Minutes(), o.joins)
 }

@@ -16,10 +16,15 @@ func TestPage_SummarizesItsTables(t *testing.T) {
 	p.Night.add("first", []report{share(30), share(50), share(70)})
 	p.Night.add("second", []report{share(10), share(60), share(90)})
 	p.Incidents.add("prompt", outcome{beside: 10 * time.Second})
+	p.Incidents.add("usual", outcome{back: 5 * time.Minute, joins: 3})
+	p.Incidents.add("late", outcome{back: 6 * time.Minute})
 	p.Incidents.add("slow", outcome{beside: 11 * time.Second})
 
 	text := string(p.render(t))
-	for _, figure := range []string{"70 to 90 %", "10 to 30 %", "| 60.0 % | 4 | 1.0 |", "**1**", "| slow | 11.0 s |"} {
+	for _, figure := range []string{
+		"70 to 90 %", "10 to 30 %", "| 60.0 % | 4 | 1.0 |", "**3**", "| slow | 11.0 s |", "| late | 0.0 s | 6 min |",
+		"other 2 incidents", "at most 10.0 s", "within 5 minutes", "at most 3 Machines", "- prompt\n- usual\n",
+	} {
 		assert.Contains(t, text, figure)
 	}
 }

@@ -48,13 +48,17 @@ func awaitIdle(ctx context.Context, proc procfs.FS) error {
 }
 
 // DescribeVersion returns the line of a page that names the measured version of 5-Spot. Like the
-// Makefile, it takes the version from git.
+// Makefile, it takes the version from git. Pages that the same run has written do not make it dirty.
 func DescribeVersion(ctx context.Context) string {
-	out, err := exec.CommandContext(ctx, "git", "describe", "--tags", "--always", "--dirty").Output()
+	out, err := exec.CommandContext(ctx, "git", "describe", "--tags", "--always").Output()
 	if err != nil {
 		return "Version of 5-Spot: unknown."
 	}
-	return "Version of 5-Spot: `" + strings.TrimSpace(string(out)) + "`."
+	version := strings.TrimSpace(string(out))
+	if exec.CommandContext(ctx, "git", "diff", "--quiet", "HEAD", "--", ":/", ":/!docs/benchmarks").Run() != nil {
+		version += "-dirty"
+	}
+	return "Version of 5-Spot: `" + version + "`."
 }
 
 func describeMachine(t testing.TB) string {
