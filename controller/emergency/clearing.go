@@ -33,8 +33,9 @@ const (
 //     depend on its success.
 //  2. It lists the pods and marks them with the condition DisruptionTarget. s.marked is closed when
 //     that is done, or after markLimit.
-//  3. If the host kills the pods itself, it waits for the end of the head start. Deleting the Node
-//     and the Machine is what makes the host kill them, and the pods' deletes would delay that.
+//  3. It waits for the end of the head start, if the host kills the pods itself, the Node uses no
+//     volumes and the removal is not recorded yet. The host kills the pods once the Node or the
+//     Machine is deleted, and the pods' deletes would delay that.
 //  4. It deletes the pods.
 //
 // During concurrent removals, the cordon also waits for the end of the head start, because it needs

@@ -38,15 +38,18 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 		return model, err
 	}
 	m, err := p.machines(editRole)
-	if err != nil && o.dryRun == "client" {
+	switch {
+	case err != nil && clusterIsKnown:
+		return model, nil // create reports the error, after any mistake in the input
+	case err != nil && o.dryRun == "client":
 		return model, fmt.Errorf("%w; without a cluster, give --cluster-name and --k0s-version", err)
-	} else if err != nil {
+	case err == nil && !clusterIsKnown:
+		err = model.Discover(ctx, m, m.namespace)
+	}
+	if err != nil {
 		return model, err
 	}
-	if err := model.UseServedVersions(m.RESTMapper()); err != nil || clusterIsKnown {
-		return model, err
-	}
-	return model, model.Discover(ctx, m, m.namespace)
+	return model, model.UseServedVersions(m.RESTMapper())
 }
 
 func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
 // discovered is a cluster that serves the kinds of a RESTMapper.
@@ -26,12 +27,16 @@ func serving(bootstrap, infrastructure string) client.Client {
 	for kind, versions := range map[schema.GroupKind]string{
 		{Group: "bootstrap.cluster.x-k8s.io", Kind: "K0sWorkerConfig"}:    bootstrap,
 		{Group: "infrastructure.cluster.x-k8s.io", Kind: "RemoteMachine"}: infrastructure,
+		{Group: capi.Group, Kind: "Machine"}:                              "v1beta2",
 	} {
 		for version := range strings.FieldsSeq(versions) {
 			mapper.Add(kind.WithVersion(version), meta.RESTScopeNamespace)
 		}
 	}
-	return discovered{newAPI(), mapper}
+	child := capi.EmptyCluster(capi.V1Beta2)
+	child.SetNamespace("team-a")
+	child.SetName("child")
+	return discovered{newAPI(child), mapper}
 }
 
 func TestLend_WritesV1beta2OnlyWhereV1beta1IsGone(t *testing.T) {
@@ -40,6 +45,7 @@ func TestLend_WritesV1beta2OnlyWhereV1beta1IsGone(t *testing.T) {
 		"both versions are served":     {both, both, named, "v1beta1", "v1beta1"},
 		"k0smotron is not installed":   {"", "", named, "v1beta1", "v1beta1"},
 		"v1beta1 is gone":              {"v1beta2", "v1beta2", named, "v1beta2", "v1beta2"},
+		"the Cluster is looked up":     {"v1beta2", "v1beta2", "--k0s-version=1.34.1", "v1beta2", "v1beta2"},
 		"one provider has dropped it":  {both, "v1beta2", named, "v1beta1", "v1beta2"},
 		"a server dry run":             {"v1beta2", "v1beta2", named + " --dry-run=server", "v1beta2", "v1beta2"},
 		"a client dry run is offline":  {"v1beta2", "v1beta2", named + " --dry-run=client", "v1beta1", "v1beta1"},
@@ -53,6 +59,13 @@ func TestLend_WritesV1beta2OnlyWhereV1beta1IsGone(t *testing.T) {
 			require.Equal(t, "infrastructure.cluster.x-k8s.io/"+tt.wantInfrastructure, spec.InfrastructureSpec.APIVersion)
 		})
 	}
+}
+
+func TestLend_ReportsAMistakeBeforeAMissingCluster(t *testing.T) {
+	_, notes := dryRun(t, "", "ws-1", "--address=ws-1.test", "--dry-run=server")
+	require.Contains(t, notes, "ws-1 has no SSH key")
+	_, notes = dryRun(t, "", "ws-1", "--address=ws-1.test", "--dry-run=server", "--ssh-secret=key")
+	require.Contains(t, notes, "no cluster")
 }
 
 func TestLend_CopiesTheServerSample(t *testing.T) {

@@ -64,8 +64,12 @@ func (m Model) UseServedVersions(mapper meta.RESTMapper) error {
 	fields := map[string]any{}
 	for _, template := range []string{"bootstrapSpec", "infrastructureSpec"} {
 		kind := schema.FromAPIVersionAndKind(m.Field(template+".apiVersion"), m.Field(template+".kind"))
-		if _, err := mapper.RESTMapping(kind.GroupKind(), kind.Version); !meta.IsNoMatchError(err) {
-			continue // if the cluster is unreachable, the next request reports that
+		served, err := capi.Serves(mapper, kind)
+		if err != nil {
+			break // the next request reports an unreachable cluster
+		}
+		if served {
+			continue
 		}
 		if newer, err := mapper.RESTMapping(kind.GroupKind(), "v1beta2"); err == nil {
 			fields[template+".apiVersion"] = newer.GroupVersionKind.GroupVersion().String()
