@@ -16,6 +16,7 @@ spec:
   # By default, pods get only idle CPU and disk time, and part of the memory is kept for an owner.
   hostPriority: Normal
   memoryReserve: "0%"
+  nodeDrainTimeout: 10m
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
