@@ -3,7 +3,9 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -37,8 +39,18 @@ func (b bench) lostByLifetime() report.Section {
 	return s
 }
 
+// copyOfSleep returns the path of a sleep that matches. It needs the sleep of GNU coreutils, because
+// uutils and BusyBox select their function by the program's name.
+func (b bench) copyOfSleep() string {
+	program, err := os.ReadFile("/bin/sleep")
+	b.OK(err)
+	path := filepath.Join(b.TempDir(), needle)
+	b.OK(os.WriteFile(path, program, 0o700))
+	return path
+}
+
 func (b bench) countLost(seconds string, n int) int {
-	r, program := b.reader(), b.needle()
+	r, program := b.reader(), b.copyOfSleep()
 	feed, err := procevents.Dial(b.Ctx, procevents.ReceiveBuffer)
 	b.OK(err)
 	var starter errgroup.Group
