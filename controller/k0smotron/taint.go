@@ -14,26 +14,34 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
-// addTaints makes the Node of a K0sWorkerConfig register with reclaim.TaintAgentNotArmed, so that it
-// takes no pods even while the controller is down, and with spec.nodeTaints. k0s adds up several
-// --taints, but they replace the registerWithTaints of a worker profile. With --profile, and with
-// other providers, the controller adds the taints to the Node later.
+// addTaints makes the Node of a K0sWorkerConfig register with spec.nodeTaints, because the scheduler
+// fills a Ready Node before the controller can taint it. With killIfCommands, it adds
+// reclaim.TaintAgentNotArmed, so that the Node takes no pods even while the controller is down.
+//
+// k0s adds up several --taints, but they replace the registerWithTaints of a worker profile. With
+// --profile, with other providers, and on a workstation that has turned the agent check off, the
+// controller adds the taints to the Node later.
 func addTaints(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
-	if check, _ := sm.AgentCheck(); check == v1alpha1.AgentCheckOff || !isKind(sm.Spec.BootstrapSpec, workerConfigKind) {
-		return
-	}
 	spec := bootstrap.Object["spec"].(map[string]any)
 	args, ok := listOf(spec, "args")
 	text := fmt.Sprint(args)
-	if !ok || strings.Contains(text, "--profile") || strings.Contains(text, reclaim.TaintAgentNotArmed) {
+	if !ok || !isKind(sm.Spec.BootstrapSpec, workerConfigKind) || strings.Contains(text, "--profile") {
 		return
 	}
-	flag := "--taints=" + reclaim.TaintAgentNotArmed + ":NoSchedule"
-	if taints := nodeTaintsToRegister(sm, text); taints != "" {
-		flag += "," + taints
-		bootstrap.SetAnnotations(labels.Merge(bootstrap.GetAnnotations(), labels.Set{v1alpha1.RegisteredTaintsAnnotation: taints}))
+	var taints []string
+	if len(sm.Spec.KillIfCommands) > 0 {
+		if check, _ := sm.AgentCheck(); check == v1alpha1.AgentCheckOff || strings.Contains(text, reclaim.TaintAgentNotArmed) {
+			return
+		}
+		taints = append(taints, reclaim.TaintAgentNotArmed+":NoSchedule")
 	}
-	spec["args"] = slices.Concat([]any{flag}, args)
+	if owned := nodeTaintsToRegister(sm, text); owned != "" {
+		taints = append(taints, owned)
+		bootstrap.SetAnnotations(labels.Merge(bootstrap.GetAnnotations(), labels.Set{v1alpha1.RegisteredTaintsAnnotation: owned}))
+	}
+	if len(taints) > 0 {
+		spec["args"] = slices.Concat([]any{"--taints=" + strings.Join(taints, ",")}, args)
+	}
 }
 
 // nodeTaintsToRegister returns spec.nodeTaints in the format of --taints. It leaves out those that

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -13,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -50,6 +52,7 @@ func upgradeFrom(t *testing.T, e *upgrade, old released.Tree) {
 	lent := e.lend(t, 6)
 	kept, leaving, drained := lent[3], lent[4], lent[5]
 	keptUID := machineOf(t, shared, kept.Name).GetUID()
+	requireServerKept := e.lendServer(t)
 
 	// The hook keeps this removal in progress until the controller is replaced.
 	const hook = `{"metadata":{"annotations":{"pre-terminate.delete.hook.machine.cluster.x-k8s.io/test":`
@@ -87,6 +90,7 @@ func upgradeFrom(t *testing.T, e *upgrade, old released.Tree) {
 	awaitProtected(t, kept)
 	require.Equal(t, keptUID, machineOf(t, shared, kept.Name).GetUID(), "no version may replace a lent Machine")
 	require.Zero(t, reclaimEvents(t, shared, kept))
+	requireServerKept()
 	for _, sm := range lent[:3] {
 		awaitRemoved(t, shared, sm) // and none may return a reclaimed one
 	}
@@ -139,6 +143,37 @@ func (e *upgrade) lend(t *testing.T, count int) (machines []*v1alpha1.ScheduledM
 		require.NoError(t, annotate(t, shared, sm.Name, sm.Name, reclaim.AnnotationAgentState+"="+armed))
 	}
 	return machines
+}
+
+// lendServer lends a tainted machine without killIfCommands. The function that it returns checks that
+// the server still has its Machine, its pods and its taint, and that the controller owns the taint.
+func (e *upgrade) lendServer(t *testing.T) (requireKept func()) {
+	t.Helper()
+	e.hosts++
+	sm := testenv.ScheduledMachine(fmt.Sprint("upgraded-", e.hosts), fmt.Sprint("127.1.0.", e.hosts))
+	sm.Spec.GracefulShutdownTimeout = "0s"
+	sm.Spec.NodeTaints = []v1alpha1.NodeTaint{{Key: "batch", Effect: corev1.TaintEffectNoSchedule}}
+	tainted := func() bool {
+		return slices.Contains(childNode(t, shared, sm.Name).Spec.Taints, corev1.Taint{Key: "batch", Effect: corev1.TaintEffectNoSchedule})
+	}
+	objects := func() []types.UID {
+		uids := []types.UID{machineOf(t, shared, sm.Name).GetUID()}
+		for _, pod := range podsOf(t, shared, sm.Name) {
+			if pod.DeletionTimestamp == nil {
+				uids = append(uids, pod.UID)
+			}
+		}
+		return uids
+	}
+	require.NoError(t, shared.Admin.Create(t.Context(), sm))
+	require.Eventually(t, func() bool { return tainted() && len(objects()) == 1+podsPerHost }, waitTimeout, poll)
+	before := objects()
+	return func() {
+		require.ElementsMatch(t, before, objects())
+		require.True(t, tainted())
+		patchSpec(t, shared, sm, `{"nodeTaints":null}`)
+		require.Eventually(t, func() bool { return !tainted() }, waitTimeout, poll)
+	}
 }
 
 // install applies the manifests of a version, in the documented order.

@@ -13,7 +13,7 @@ import (
 func TestMachineReady_ReportsCause(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Break(sim.NotReady)
-		d.add(specTainted + "," + specNoAgent)
+		d.add(specTainted + "," + specNoAgent + `,"bootstrapSpec":{"spec":{"args":["--profile=default"]}}`) // so the taint comes late
 		for _, reason := range []string{"WaitingForBootstrap", "WaitingForInfrastructure", "WaitingForNode", "NodeNotReady"} {
 			d.awaitCondition("MachineReady=False/"+reason, "")
 		}

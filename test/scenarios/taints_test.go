@@ -46,6 +46,14 @@ func (d hostFixture) awaitTaints(want ...string) {
 	require.ElementsMatch(d.t, want, got)
 }
 
+// registerWithoutController adds a machine, and stops the controller before its Node registers.
+func (d hostFixture) registerWithoutController(edit func(*v1alpha1.ScheduledMachine)) {
+	d.w.Add(d.Name, edit)
+	d.await("the Machine exists", func() bool { return d.Machine() != nil })
+	d.w.StopController()
+	d.await("the Node exists", func() bool { return d.Node() != nil })
+}
+
 func TestTaints_FollowSpec(t *testing.T) {
 	withLent(t, specTainted, func(_ *testing.T, d hostFixture) {
 		d.awaitCondition("NodeTainted=True/"+v1alpha1.ReasonTaintsApplied, "")
@@ -67,10 +75,7 @@ func TestTaints_FollowSpec(t *testing.T) {
 
 func TestTaints_AreThereFromRegistration(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
-		d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule("lent=1", "desk") })
-		d.await("the Machine exists", func() bool { return d.Machine() != nil })
-		d.w.StopController()
-		d.await("the Node exists", func() bool { return d.Node() != nil })
+		d.registerWithoutController(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule("lent=1", "desk") })
 		d.awaitTaints(reclaim.TaintAgentNotArmed, "lent=1", "desk")
 
 		d.specTaints("lent=2")
@@ -82,16 +87,28 @@ func TestTaints_AreThereFromRegistration(t *testing.T) {
 	})
 }
 
+func TestTaints_OfAServerAreThereFromRegistration(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.registerWithoutController(func(sm *v1alpha1.ScheduledMachine) {
+			sm.Spec.KillIfCommands, sm.Spec.NodeTaints = nil, noSchedule("lent=1", "rack")
+		})
+		d.awaitTaints("lent=1", "rack")
+
+		d.specTaints("lent=2")
+		d.w.StartController(sim.Flags{})
+		d.awaitTaints("lent=2")
+		d.specTaints()
+		d.awaitTaints()
+	})
+}
+
 // The API server rejects a Node that has a key and effect twice.
 func TestTaints_OfArgsAreNotRegisteredTwice(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
-		d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) {
+		d.registerWithoutController(func(sm *v1alpha1.ScheduledMachine) {
 			sm.Spec.NodeTaints = noSchedule("lent=1", "desk")
 			sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"args":["--taints=lent=1:NoSchedule,big-desk:NoSchedule"]}`)
 		})
-		d.await("the Machine exists", func() bool { return d.Machine() != nil })
-		d.w.StopController()
-		d.await("the Node exists", func() bool { return d.Node() != nil })
 		d.awaitTaints(reclaim.TaintAgentNotArmed, "lent=1", "big-desk", "desk")
 
 		d.specTaints()

@@ -1,0 +1,63 @@
+package k0smotron
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+)
+
+func TestAddTaints(t *testing.T) {
+	type machine = v1alpha1.ScheduledMachine
+	const lent, rack, notArmed = "lent=1:NoSchedule", "rack:NoExecute", reclaim.TaintAgentNotArmed + ":NoSchedule"
+	const both = lent + "," + rack
+	server := func(*machine) {}
+	workstation := func(sm *machine) { sm.Spec.KillIfCommands = []string{"idea"} }
+	checkOff := func(sm *machine) { sm.Annotations = map[string]string{v1alpha1.AgentCheckAnnotation: "off"} }
+	for name, tt := range map[string]struct {
+		change func(*machine)
+		args   []any
+		// flag is the value of the added --taints, and owned that of the annotation.
+		flag, owned string
+	}{
+		"a server":                           {server, nil, both, both},
+		"a server with agent-check off":      {checkOff, nil, both, both},
+		"a server with one taint in args":    {server, []any{"--taints=" + lent}, rack, rack},
+		"a server with both taints in args":  {server, []any{"--taints=" + both}, "", ""},
+		"a server with the agent's taint":    {server, []any{"--taints=" + notArmed}, both, both},
+		"a server with a profile":            {server, []any{"--profile=default"}, "", ""},
+		"a server without taints":            {func(sm *machine) { sm.Spec.NodeTaints = nil }, nil, "", ""},
+		"a server of another provider":       {func(sm *machine) { sm.Spec.BootstrapSpec.Kind = "KubeadmConfig" }, nil, "", ""},
+		"a workstation":                      {workstation, nil, notArmed + "," + both, both},
+		"a workstation without taints":       {func(sm *machine) { workstation(sm); sm.Spec.NodeTaints = nil }, nil, notArmed, ""},
+		"a workstation with agent-check off": {func(sm *machine) { workstation(sm); checkOff(sm) }, nil, "", ""},
+		"a workstation with a profile":       {workstation, []any{"--profile=default"}, "", ""},
+		"a workstation that taints itself":   {workstation, []any{"--taints=" + notArmed}, "", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sm := manifest(t, samplePrefix+"server.yaml")
+			sm.Spec.NodeTaints = []v1alpha1.NodeTaint{
+				{Key: "lent", Value: "1", Effect: corev1.TaintEffectNoSchedule}, {Key: "rack", Effect: corev1.TaintEffectNoExecute},
+			}
+			tt.change(sm)
+			spec := map[string]any{}
+			if tt.args != nil {
+				spec["args"] = tt.args
+			}
+			want := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
+			got := want.DeepCopy()
+			if tt.flag != "" {
+				spec["args"] = append([]any{"--taints=" + tt.flag}, tt.args...)
+			}
+			if tt.owned != "" {
+				want.SetAnnotations(map[string]string{v1alpha1.RegisteredTaintsAnnotation: tt.owned})
+			}
+			addTaints(sm, got)
+			require.Equal(t, want, got)
+		})
+	}
+}
