@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -65,9 +64,11 @@ func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) []string
 	}
 	machines := make([]v1alpha1.ScheduledMachine, len(lent))
 	for i, m := range lent {
-		if runtime.DefaultUnstructuredConverter.FromUnstructured(m.Object, &machines[i]) != nil {
+		sm, err := m.Typed()
+		if err != nil {
 			return nil // writeLent reports this error
 		}
+		machines[i] = *sm
 	}
 	result := make(chan []string, 1)
 	go func() { result <- p.clusterWarnings(cmd, c, machines) }()
@@ -160,9 +161,9 @@ func (p *plugin) writeLent(to io.Writer, o *lendOptions, lent []*lend.Machine, u
 	var notes []note
 	var defaults string
 	for _, m := range lent {
-		sm := &v1alpha1.ScheduledMachine{}
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(m.Object, sm); err != nil {
-			return fmt.Errorf("reading the spec of %s: %w", m.GetName(), err)
+		sm, err := m.Typed()
+		if err != nil { // the API server has validated all other specs
+			return fmt.Errorf("--like %s: %w", o.like, err)
 		}
 		notes = append(notes, note{Namespace: sm.Namespace, Name: sm.Name, Message: p.outcome(sm, m.Exists, until)})
 		if o.like == "" && !m.Exists && defaults == "" {

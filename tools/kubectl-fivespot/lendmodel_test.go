@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,6 +61,64 @@ func TestLend_WritesV1beta2OnlyWhereV1beta1IsGone(t *testing.T) {
 			require.Equal(t, "infrastructure.cluster.x-k8s.io/"+tt.wantInfrastructure, spec.InfrastructureSpec.APIVersion)
 		})
 	}
+}
+
+// unanswered is a RESTMapper whose discovery of v1beta1 fails.
+type unanswered struct{ meta.RESTMapper }
+
+func (u unanswered) RESTMapping(kind schema.GroupKind, versions ...string) (*meta.RESTMapping, error) {
+	if slices.Contains(versions, "v1beta1") {
+		return nil, errors.New("the server is currently unable to handle the request")
+	}
+	return u.RESTMapper.RESTMapping(kind, versions...)
+}
+
+func TestLend_KeepsV1beta1IfItsDiscoveryFails(t *testing.T) {
+	api := serving("v1beta1 v1beta2", "v1beta1 v1beta2")
+	spec := decode[v1alpha1.ScheduledMachineList](t, discovered{api, unanswered{api.RESTMapper()}},
+		"lend", "ws-2", "--address=ws-2.test", "--cluster-name=child", "--k0s-version=1.34.1", "--ssh-key", keyFile(t)).Items[0].Spec
+	require.Equal(t, "bootstrap.cluster.x-k8s.io/v1beta1", spec.BootstrapSpec.APIVersion)
+	require.Equal(t, "infrastructure.cluster.x-k8s.io/v1beta1", spec.InfrastructureSpec.APIVersion)
+}
+
+func TestLend_NamesAFieldWithTheWrongType(t *testing.T) {
+	const quote, correct = "; put the value in quotes", "; correct the value"
+	for field, want := range map[string]string{
+		"memoryReserve: 0":                          "spec.memoryReserve has a number where a string is expected" + quote,
+		"machineTemplate: {labels: {gpu: true}}":    "spec.machineTemplate.labels has a boolean where a string is expected" + quote,
+		"schedule: {windows: [{hoursOfDay: [19]}]}": "spec.schedule.windows.hoursOfDay has a number where a string is expected" + quote,
+		"memoryReserve: [4Gi]":                      "spec.memoryReserve has a list where a string is expected" + correct,
+		"killIfCommands: idea":                      "spec.killIfCommands has a string where a list is expected" + correct,
+		"nodeTaints: {key: lent}":                   "spec.nodeTaints has an object where a list is expected" + correct,
+		"nodeTaints: ['lent:NoSchedule']":           "spec.nodeTaints has a string where an object is expected" + correct,
+		"killSwitch: 'false'":                       "spec.killSwitch has a string where true or false is expected" + correct,
+		"priority: 1.5":                             "spec.priority has a number where a whole number is expected" + correct,
+	} {
+		template := templateWith(t, "{name: key}", field)
+		_, err := run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "--like", template)
+		require.EqualError(t, err, "--like "+template+": "+want)
+		_, err = run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "--like", template, "--host-networking=Shared")
+		require.EqualError(t, err, "--like "+template+": "+want)
+	}
+}
+
+func TestLend_NamesAFieldThatIsNoObject(t *testing.T) {
+	_, err := run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "--ssh-secret=other", "--like", templateWith(t, "key", "priority: 1"))
+	require.EqualError(t, err, "spec.infrastructureSpec.spec.sshKeyRef of the template must be an object, so that its field name can be set")
+}
+
+// Scripts may correct the manifest before they apply it.
+func TestLend_PrintsAManifestWithTheWrongType(t *testing.T) {
+	out, err := run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "-o=yaml", "--like", templateWith(t, "{name: key}", "memoryReserve: 0"))
+	require.NoError(t, err)
+	require.Contains(t, out, "memoryReserve: 0\n")
+}
+
+// templateWith returns the path of a manifest with a value for sshKeyRef, and another field of the spec.
+func templateWith(t *testing.T, sshKeyRef, field string) string {
+	t.Helper()
+	return file(t, "apiVersion: 5spot.finos.org/v1beta1\nkind: ScheduledMachine\nspec:\n  "+field+
+		"\n  infrastructureSpec: {kind: RemoteMachine, spec: {sshKeyRef: "+sshKeyRef+"}}\n")
 }
 
 func TestLend_ReportsAMistakeBeforeAMissingCluster(t *testing.T) {

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/runtime"
-
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
@@ -26,12 +24,12 @@ func (o *lendOptions) setNetworking(model lend.Model) error {
 	if err := model.Set(map[string]any{"hostNetworking": string(value)}); err != nil {
 		return err
 	}
-	var sm v1alpha1.ScheduledMachine
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(model.Object, &sm); err != nil {
+	sm, err := model.Typed()
+	if err != nil {
 		return fmt.Errorf("--like %s: %w", o.like, err)
 	}
-	if value == v1alpha1.HostNetworkingShared && k0smotron.HasOwnNetwork(&sm) {
+	if value == v1alpha1.HostNetworkingShared && k0smotron.HasOwnNetwork(sm) {
 		return fmt.Errorf("--host-networking Shared: %s sets up a network namespace in spec.bootstrapSpec; use --like with a template that omits it", o.like)
 	}
-	return k0smotron.ValidateNetworking(&sm)
+	return k0smotron.ValidateNetworking(sm)
 }

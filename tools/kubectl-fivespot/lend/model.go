@@ -134,8 +134,8 @@ func (m Model) Set(fields map[string]any) error {
 		if value == nil || value == "" || value == int64(0) {
 			continue
 		}
-		if err := unstructured.SetNestedField(m.Object, value, inSpec(path)...); err != nil {
-			return fmt.Errorf("setting spec.%s: %w", path, err)
+		if unstructured.SetNestedField(m.Object, value, inSpec(path)...) != nil {
+			return m.notAnObject(path)
 		}
 	}
 	return nil
