@@ -4,6 +4,7 @@ package k0smotron
 
 import (
 	"strconv"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/json"
@@ -40,6 +41,16 @@ func MachineAnnotations(sm *v1alpha1.ScheduledMachine) map[string]string {
 // has the name of the Machine.
 func UsesSystemHostname(sm *v1alpha1.ScheduledMachine) bool {
 	return specOf(sm.Spec.BootstrapSpec)["useSystemHostname"] == true
+}
+
+// NeedsSystemHostname reports whether the kubelet's --hostname-override gives the Node another name
+// than its Machine, although useSystemHostname is not set. The controller does not change such a Node.
+func NeedsSystemHostname(sm *v1alpha1.ScheduledMachine) bool {
+	const override = "--hostname-override"
+	_, flags := splitArguments(specOf(sm.Spec.BootstrapSpec))
+	// k0s converts the name to lower case, and uses the host's name if the value is empty.
+	renames := strings.Contains(flags, override) && !strings.EqualFold(option(flags, override, ".*"), sm.Name)
+	return renames && isKind(sm.Spec.BootstrapSpec, workerConfigKind) && !UsesSystemHostname(sm)
 }
 
 // KeepsHostname reports whether a Machine was created with useSystemHostname. Machines of earlier

@@ -58,6 +58,10 @@ func (c *Checker) templates(sm *machine) (found []Finding) {
 	default:
 		found = append(found, failure("the next Machine cannot be created", explained(valid.Type))...)
 	}
+	if k0smotron.NeedsSystemHostname(sm) {
+		found = append(found, warning("--hostname-override renames the Node, so the controller will neither taint nor drain it",
+			"set spec.bootstrapSpec.spec.useSystemHostname to true, or remove that flag")...)
+	}
 	if found == nil {
 		return ok("kinds are served")
 	}

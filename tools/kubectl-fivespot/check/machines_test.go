@@ -52,8 +52,7 @@ func TestAgent_IsAnErrorBetweenTwoMachines(t *testing.T) {
 func TestHost_IsNotBlamedForAnInvalidTemplate(t *testing.T) {
 	c := &Checker{Probe: func(context.Context, string) bool { return false }}
 	for condition, warnings := range map[string]int{"'True', reason: Accepted": 1, "'False', reason: UnknownFields": 1, "'False', reason: Refused": 0} {
-		sm := fromYAML[machine](t, "spec: {infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachine, spec: {address: ws-1.test}}}, "+
-			"status: {conditions: [{type: TemplatesValid, status: "+condition+"}]}")
+		sm := fromYAML[machine](t, "spec: {"+remoteMachine("address: ws-1.test")+"}, status: {conditions: [{type: TemplatesValid, status: "+condition+"}]}")
 		require.Len(t, c.host(t.Context(), &sm), warnings, condition)
 	}
 }
@@ -68,13 +67,54 @@ func TestFleet_WarnsAboutALoginWithoutSudo(t *testing.T) {
 		"address: a":                                 false,
 		"pool: desks, user: ubuntu":                  false,
 	} {
-		sm := fromYAML[machine](t, "spec: {infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachine, spec: {"+login+"}}}")
-		var report Report
-		(&Checker{Client: fake.NewFakeClient(), machines: []machine{sm}}).fleet(t.Context(), &report)
-		require.Equal(t, warns, slices.ContainsFunc(report.Findings, func(f Finding) bool {
-			return f.Check == "hosts" && f.Level == Warning && strings.Contains(f.Next, "useSudo")
-		}), login)
+		require.Equal(t, warns, fleetWarns(t, remoteMachine(login), "hosts", "useSudo"), login)
 	}
+}
+
+func TestFleet_WarnsAboutAHostThatDoesNotAnswer(t *testing.T) {
+	for address, warns := range map[string]bool{"off.test": true, "on.test": false} {
+		require.Equal(t, warns, fleetWarns(t, remoteMachine("address: "+address), "hosts", "switch the host on"), address)
+	}
+}
+
+func TestFleet_WarnsAboutARenamedNode(t *testing.T) {
+	const override = "args: ['--kubelet-extra-args=--hostname-override"
+	for spec, warns := range map[string]bool{
+		override + "=server-1.example.org']":                          true,
+		override + "=server-1.example.org'], useSystemHostname: true": false,
+		override + "=$(hostname -f)']":                                true,
+		override + "=']":                                              true,
+		override + "=server-1']":                                      false,
+		override + "=Server-1 --v=2']":                                false,
+		override + "=server-1 --hostname-override=other']":            true,
+		`args: ['--kubelet-extra-args="--hostname-override=other"']`:  true,
+		"args: [--kubelet-extra-args, --hostname-override=other]":     true,
+		"args: [--kubelet-extra-args=--v=2]":                          false,
+		"":                                                            false,
+	} {
+		bootstrap := "bootstrapSpec: {apiVersion: bootstrap.cluster.x-k8s.io/v1beta2, kind: K0sWorkerConfig, spec: {" + spec + "}}"
+		require.Equal(t, warns, fleetWarns(t, bootstrap, "templates", "useSystemHostname"), spec)
+	}
+}
+
+func remoteMachine(spec string) string {
+	return "infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachine, spec: {" + spec + "}}"
+}
+
+// fleetWarns reports whether a check warns about the machine server-1, with a next step that contains
+// advice. Only the host on.test answers.
+func fleetWarns(t *testing.T, spec, check, advice string) bool {
+	t.Helper()
+	c := &Checker{
+		Client:   fake.NewFakeClient(),
+		Probe:    func(_ context.Context, address string) bool { return address == "on.test:22" },
+		machines: []machine{fromYAML[machine](t, "metadata: {name: server-1}, spec: {"+spec+"}")},
+	}
+	var report Report
+	c.fleet(t.Context(), &report)
+	return slices.ContainsFunc(report.Findings, func(f Finding) bool {
+		return f.Check == check && f.Level == Warning && strings.Contains(f.Next, advice)
+	})
 }
 
 func TestAgent_LeadsToTheSectionOnServers(t *testing.T) {
