@@ -92,6 +92,9 @@ func testOrigin(t *testing.T, o origin) {
 		const settings = " -o jsonpath={.spec.hostPriority},{.spec.memoryReserve}"
 		require.Equal(t, "Normal,0%", sh(t, "kubectl -n "+testenv.Namespace+" get sm "+disabled.GetName()+settings))
 		require.Equal(t, ",", sh(t, "kubectl -n "+testenv.Namespace+" get sm "+lent.GetName()+settings), "a workstation keeps the defaults")
+		patch(t, disabled, "spec: {hostPriority: null, memoryReserve: 4Gi}")
+		sh(t, documented(t, "guides/versions.md", "Servers and the defaults for hosts"))
+		require.Equal(t, ",4Gi", sh(t, "kubectl -n "+testenv.Namespace+" get sm "+disabled.GetName()+settings), "a server keeps its own reserve")
 	} else {
 		sh(t, "kubectl apply --server-side --force-conflicts -f install-management.yaml")
 	}
