@@ -13,6 +13,7 @@ import (
 func TestStatus_ReportsAFileThatTheServiceDoesNotUse(t *testing.T) {
 	const armed, inert, shellTool = reclaim.StateArmed, reclaim.StateInert, "reclaim-on-match.sh"
 	list, empty := configStatus{Hash: "list", Substrings: 1}, configStatus{Hash: "empty"}
+	names := configStatus{Hash: "names", Commands: 1}
 	for name, tt := range map[string]struct {
 		file     configStatus
 		agent    reclaim.AgentState
@@ -24,6 +25,7 @@ func TestStatus_ReportsAFileThatTheServiceDoesNotUse(t *testing.T) {
 		"an earlier list":           {list, reclaim.AgentState{State: armed, ConfigHash: "earlier"}, true, ExitOK},
 		"an earlier empty list":     {list, reclaim.AgentState{State: inert, ConfigHash: "empty"}, true, ExitFailed},
 		"a hidden list":             {list, reclaim.AgentState{State: inert}, true, ExitFailed},
+		"a hidden list of names":    {names, reclaim.AgentState{State: inert}, true, ExitFailed},
 		"a hidden empty list":       {empty, reclaim.AgentState{State: inert}, true, ExitOK},
 		"no file":                   {configStatus{}, reclaim.AgentState{State: armed, ConfigHash: "list"}, false, ExitOK},
 		"a stopped service":         {list, reclaim.AgentState{State: reclaim.StateStandby, ConfigHash: "earlier"}, false, ExitFailed},

@@ -17,6 +17,14 @@ func withVolume(f *fixture) { f.node.Status.VolumesInUse = []corev1.UniqueVolume
 
 func withSlowPods(f *fixture) { f.podFinalizers = []string{"example.org/job"} }
 
+func withOldKubelet(f *fixture) { f.node.Status.NodeInfo.KubeletVersion = "v1.34.1+k0s" }
+
+func withDeletionHook(f *fixture) {
+	annotations := f.machine.GetAnnotations()
+	annotations["pre-terminate.delete.hook.machine.cluster.x-k8s.io/backup"] = ""
+	f.machine.SetAnnotations(annotations)
+}
+
 // A StatefulSet would start a second writer.
 func TestReclaim_DoesNotForcePodsWhileVolumesAreInUse(t *testing.T) {
 	f := newFixture(t, withVolume, withSlowPods)
@@ -51,11 +59,21 @@ func TestKillSwitch_LetsAHostThatIsBackUnmountItsVolumes(t *testing.T) {
 
 func TestReclaim_KeepsTheNodeOfAnOldKubeletWhileTheClusterIsPaused(t *testing.T) {
 	for _, paused := range []bool{false, true} {
-		f := newFixture(t, withSlowPods, func(f *fixture) {
-			f.node.Status.NodeInfo.KubeletVersion = "v1.34.1+k0s"
+		f := newFixture(t, withSlowPods, withOldKubelet, func(f *fixture) {
 			require.NoError(t, unstructured.SetNestedField(f.cluster.Object, paused, "spec", "paused"))
 		})
 		f.reconcile(f.reconciler())
 		require.Equal(t, paused, exists(t, f.child, f.node))
 	}
+}
+
+// The hook delays the host's clean-up, so only the kubelet can kill the pods now.
+func TestReclaim_KeepsTheNodeOfAnOldKubeletIfTheMachineHasADeletionHook(t *testing.T) {
+	f := newFixture(t, withSlowPods, withOldKubelet, withDeletionHook)
+	r := f.reconciler()
+	f.reconcile(r)
+	require.True(t, exists(t, f.child, f.node))
+	f.now = f.now.Add(r.PodKillWait + time.Second)
+	f.reconcile(r)
+	require.False(t, exists(t, f.child, f.node))
 }

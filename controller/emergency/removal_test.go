@@ -112,11 +112,7 @@ func TestReconcile_MachineWaitsForPodsUnlessHostKillsThem(t *testing.T) {
 	}{
 		"clean-up commands kill the pods": {func(*fixture) {}, false, false},
 		"clean-up commands of the user":   {func(f *fixture) { f.ownCleanUp() }, true, false},
-		"a deletion hook": {func(f *fixture) {
-			annotations := f.machine.GetAnnotations()
-			annotations["pre-terminate.delete.hook.machine.cluster.x-k8s.io/backup"] = ""
-			f.machine.SetAnnotations(annotations)
-		}, false, true},
+		"a deletion hook":                 {withDeletionHook, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, func(f *fixture) { f.podFinalizers = []string{"batch.kubernetes.io/job-tracking"} }, tt.change)
