@@ -17,7 +17,7 @@ const unprotectedLimit = 17 * time.Minute
 func fleetCauses() []incident {
 	return []incident{
 		blockedAgent("the agent is uninstalled or blocked everywhere, and the owners come 17 minutes later", unprotectedLimit, 0),
-		blockedAgent("the same, and the owners come at once", 0, unprotectedLimit),
+		blockedAgent("the agent is uninstalled or blocked everywhere, and the owners come at once", 0, unprotectedLimit),
 		goHomeTogether(),
 		newCA("a new CA, and the first host is in use", func(_ *sim.World, h *sim.Host) { h.Start(sim.Program) }),
 		newCA("a new CA, and the first host is broken", func(_ *sim.World, h *sim.Host) { h.Break(sim.NotReady) }),
