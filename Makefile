@@ -176,7 +176,7 @@ bench-node: tmpdir controlplane-node ## Measure reclaims with a real kubelet, th
 	go test -run=NONE -bench='$(RUN)' -benchtime=1x -v ./test/e2e
 
 .PHONY: bench
-bench: ## Repeat every measured figure: all benchmarks and the simulated month, one after the other
+bench: ## Run bench-agent, bench-controller, bench-node and month, one after the other; docs/benchmarks/default-network.md is measured separately
 	$(MAKE) -k -j1 bench-agent bench-controller bench-node month
 
 .PHONY: fuzz
