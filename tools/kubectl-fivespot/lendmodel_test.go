@@ -84,15 +84,15 @@ func TestLend_KeepsV1beta1IfItsDiscoveryFails(t *testing.T) {
 func TestLend_NamesAFieldWithTheWrongType(t *testing.T) {
 	const quote, correct = "; put the value in quotes", "; correct the value"
 	for field, want := range map[string]string{
-		"memoryReserve: 0":                          "spec.memoryReserve has a number where a string is expected" + quote,
-		"machineTemplate: {labels: {gpu: true}}":    "spec.machineTemplate.labels has a boolean where a string is expected" + quote,
-		"schedule: {windows: [{hoursOfDay: [19]}]}": "spec.schedule.windows.hoursOfDay has a number where a string is expected" + quote,
-		"memoryReserve: [4Gi]":                      "spec.memoryReserve has a list where a string is expected" + correct,
-		"killIfCommands: idea":                      "spec.killIfCommands has a string where a list is expected" + correct,
-		"nodeTaints: {key: lent}":                   "spec.nodeTaints has an object where a list is expected" + correct,
-		"nodeTaints: ['lent:NoSchedule']":           "spec.nodeTaints has a string where an object is expected" + correct,
-		"killSwitch: 'false'":                       "spec.killSwitch has a string where true or false is expected" + correct,
-		"priority: 1.5":                             "spec.priority has a number where a whole number is expected" + correct,
+		"memoryReserve: 0":                          "spec.memoryReserve contains a number where a string is expected" + quote,
+		"machineTemplate: {labels: {gpu: true}}":    "spec.machineTemplate.labels contains a boolean where a string is expected" + quote,
+		"schedule: {windows: [{hoursOfDay: [19]}]}": "spec.schedule.windows.hoursOfDay contains a number where a string is expected" + quote,
+		"memoryReserve: [4Gi]":                      "spec.memoryReserve contains a list where a string is expected" + correct,
+		"killIfCommands: idea":                      "spec.killIfCommands contains a string where a list is expected" + correct,
+		"nodeTaints: {key: lent}":                   "spec.nodeTaints contains an object where a list is expected" + correct,
+		"nodeTaints: ['lent:NoSchedule']":           "spec.nodeTaints contains a string where an object is expected" + correct,
+		"killSwitch: 'false'":                       "spec.killSwitch contains a string where true or false is expected" + correct,
+		"priority: 1.5":                             "spec.priority contains a number where an integer is expected" + correct,
 	} {
 		template := templateWith(t, "{name: key}", field)
 		_, err := run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "--like", template)

@@ -40,7 +40,7 @@ func wrongType(err *json.UnmarshalTypeError) error {
 	case reflect.Bool:
 		expected = "true or false"
 	case reflect.Int32, reflect.Int64:
-		expected = "a whole number"
+		expected = "an integer"
 	case reflect.Slice:
 		expected = "a list"
 	}
@@ -48,7 +48,7 @@ func wrongType(err *json.UnmarshalTypeError) error {
 	if scalar := value == "number" || value == "bool"; scalar && err.Type.Kind() == reflect.String {
 		advice = "put the value in quotes"
 	}
-	return fmt.Errorf("%s has %s where %s is expected; %s", err.Field, found, expected, advice)
+	return fmt.Errorf("%s contains %s where %s is expected; %s", err.Field, found, expected, advice)
 }
 
 // notAnObject returns the error for a path below spec that cannot be set.
