@@ -40,7 +40,10 @@ const passTimeout = 20 * time.Second
 // Unlike `kubectl drain` by default, it also evicts pods without a controller and pods with an
 // emptyDir. The machine is removed in any case, and pods that are not evicted end without their
 // grace period. Completed pods are ignored.
-func Pass(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule, answer func(error)) (Left, error) {
+//
+// began is the start of the drain. A replacement that has landed on the Node since then, because it
+// tolerates the cordon, is neither evicted nor returned. It ends with the Node.
+func Pass(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule, began time.Time, answer func(error)) (Left, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
 	pods, err := childcluster.PodsOnNode(ctx, connection, node.Name, unfinished())
@@ -51,6 +54,7 @@ func Pass(ctx context.Context, connection *childcluster.Connection, node *childc
 	if err != nil {
 		return nil, err
 	}
+	pods = withoutReplacements(ctx, connection, node, pods, replacementCandidates(pods, namespaces, rules, began))
 	due, waiting := selectPods(pods, namespaces, rules, node.Silent)
 	var group errgroup.Group
 	group.SetLimit(parallelEvictions)
@@ -65,8 +69,9 @@ func Pass(ctx context.Context, connection *childcluster.Connection, node *childc
 	return append(waiting, asked...).waitedFor(node.Silent), nil
 }
 
-// Remaining returns the pods that Pass would still wait for, unless they were deleted with ShortGrace.
-// Without the right to list namespaces, these count as having no labels.
+// Remaining returns the pods that Pass would still wait for and the replacements that it ignores,
+// unless they were deleted with ShortGrace. Without the right to list namespaces, these count as
+// having no labels.
 func Remaining(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule) ([]metav1.PartialObjectMetadata, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()

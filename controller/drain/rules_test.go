@@ -2,6 +2,7 @@ package drain
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
@@ -121,7 +122,7 @@ func TestPass_SelectsByNamespace(t *testing.T) {
 	require.NoError(t, err)
 
 	rules := []Rule{{Behavior: Skip, Pods: []PodSelector{selecting("", "stage=prod")}}}
-	left, err := Pass(t.Context(), connection, childcluster.NodeOf(node), rules, func(err error) { require.NoError(t, err) })
+	left, err := Pass(t.Context(), connection, childcluster.NodeOf(node), rules, time.Now(), func(err error) { require.NoError(t, err) })
 	require.NoError(t, err)
 	require.Equal(t, "terminating: test/app", left.String())
 	var pods corev1.PodList

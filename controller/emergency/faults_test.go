@@ -230,7 +230,7 @@ func TestReconcile_DoesNotWaitForEvictions(t *testing.T) {
 			pod.Spec.NodeName = node.Name
 			require.NoError(t, f.child.Create(t.Context(), pod))
 		}
-		drains.Go(func() { _, _ = drain.Pass(ctx, connection, node, nil, func(error) {}) })
+		drains.Go(func() { _, _ = drain.Pass(ctx, connection, node, nil, time.Now(), func(error) {}) })
 	}
 	for range 16 {
 		<-started

@@ -75,7 +75,7 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wa
 	err = r.cordon(ctx, s)
 	var left drain.Left
 	if err == nil {
-		left, err = drain.Pass(ctx, s.child, s.node, rules, r.countEviction)
+		left, err = drain.Pass(ctx, s.child, s.node, rules, s.sm.Status.Shutdown.DrainStartedAt.Time, r.countEviction)
 	}
 	switch {
 	case errors.Is(err, errStoring):

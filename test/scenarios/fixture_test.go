@@ -168,6 +168,13 @@ func (d hostFixture) blockEvictions() {
 	}))
 }
 
+// allowEvictions undoes blockEvictions.
+func (d hostFixture) allowEvictions() {
+	require.NoError(d.t, d.w.Child.Delete(d.t.Context(), &policyv1.PodDisruptionBudget{
+		ObjectMeta: metav1.ObjectMeta{Namespace: sim.PodNamespace, Name: "budget"},
+	}))
+}
+
 // beginDrain ends the schedule, and waits for a drain that is blocked.
 func (d hostFixture) beginDrain() {
 	d.t.Helper()
