@@ -56,10 +56,18 @@ func nodeTaintsToRegister(sm *v1alpha1.ScheduledMachine, args string) string {
 	return strings.Join(texts, ",")
 }
 
-// hasTaint reports whether args has a taint with the same key and effect.
+// hasTaint reports whether args has a taint with the same key and effect. k0smotron passes args to a
+// shell, so the taint may be quoted and its value computed.
 func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
-	pattern := `[^\w./-]` + regexp.QuoteMeta(taint.Key) + `(=[\w.-]*)?:` + regexp.QuoteMeta(string(taint.Effect))
-	return regexp.MustCompile(pattern).MatchString(args)
+	const (
+		literal    = "[^\\s:,`]"
+		command    = `\$\((\([^)]*\)|[^)])*\)` // $(…), which may contain further ones
+		backquoted = "`[^`]*`"
+		parameter  = `\$\{[^}]*\}`
+		value      = `(` + literal + `|` + command + `|` + backquoted + `|` + parameter + `)*`
+	)
+	pattern := regexp.MustCompile(`[^\w./-]` + regexp.QuoteMeta(taint.Key) + `(=` + value + `)?:` + regexp.QuoteMeta(string(taint.Effect)))
+	return pattern.MatchString(args) || pattern.MatchString(strings.NewReplacer(`"`, "", `'`, "").Replace(args))
 }
 
 // RegisteredTaints returns those of spec.nodeTaints with which the Node of a Machine registers.

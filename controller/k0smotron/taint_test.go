@@ -30,6 +30,10 @@ func TestAddTaints(t *testing.T) {
 		"a server with both taints in args":  {server, []any{"--taints=" + both}, "", ""},
 		"a server with the agent's taint":    {server, []any{"--taints=" + notArmed}, both, both},
 		"a server with a profile":            {server, []any{"--profile=default"}, "", ""},
+		"a server with --profile NAME":       {server, []any{"--profile", "default"}, "", ""},
+		"a server with a quoted taint":       {server, []any{`--taints=lent="1":NoSchedule`}, rack, rack},
+		"an empty list and agent-check off":  {func(sm *machine) { checkOff(sm); sm.Spec.KillIfCommands = []string{} }, nil, both, both},
+		"a server with an empty list":        {func(sm *machine) { sm.Spec.KillIfCommands = []string{} }, nil, both, both},
 		"a server without taints":            {func(sm *machine) { sm.Spec.NodeTaints = nil }, nil, "", ""},
 		"a server of another provider":       {func(sm *machine) { sm.Spec.BootstrapSpec.Kind = "KubeadmConfig" }, nil, "", ""},
 		"a workstation":                      {workstation, nil, notArmed + "," + both, both},
@@ -59,5 +63,36 @@ func TestAddTaints(t *testing.T) {
 			addTaints(sm, got)
 			require.Equal(t, want, got)
 		})
+	}
+}
+
+func TestHasTaint_ReadsArgsLikeAShell(t *testing.T) {
+	for args, want := range map[string]bool{
+		`--taints=rack:NoSchedule`:                                  true,
+		`--taints rack=a:NoSchedule`:                                true,
+		`--taints=other:NoExecute,rack=:NoSchedule`:                 true,
+		`--taints="rack=a:NoSchedule"`:                              true,
+		`--taints=rack="a":NoSchedule`:                              true,
+		`--taints='rack'='a':"NoSchedule"`:                          true,
+		`--taints=rack=$RACK:NoSchedule`:                            true,
+		`--taints=rack=${RACK:-none}:NoSchedule`:                    true,
+		`--taints=rack=r-"$(cut -d: -f1,2 /etc/rack)":NoSchedule`:   true,
+		`--taints=rack=$(echo $(hostname -s) | cut -c1):NoSchedule`: true,
+		`--taints=rack=$(tr -d '(' </etc/rack):NoSchedule`:          true,
+		"--taints=rack=`hostname -s`:NoSchedule":                    true,
+		`--taints=${TAINT:-"rack=a:NoSchedule"}`:                    true,
+		`--taints=$(echo rack=a:NoSchedule)`:                        true,
+
+		`--taints=rack="a":NoExecute`:                            false,
+		`--taints=rack="a":PreferNoSchedule`:                     false,
+		`--taints=example.org/"rack":NoSchedule`:                 false,
+		`--taints=racks="a":NoSchedule`:                          false,
+		`--taints=rack=$(a):NoExecute,other=$(b):NoSchedule`:     false,
+		`--labels=rack=a --taints=other:NoSchedule`:              false,
+		`--labels=rack=$(a $(b)) --taints=other=$(c):NoSchedule`: false,
+		`--labels=rack=${A} --taints=other=${B}:NoSchedule`:      false,
+		"--labels=rack=`a` --taints=other=`b`:NoSchedule":        false,
+	} {
+		require.Equal(t, want, hasTaint("["+args+"]", v1alpha1.NodeTaint{Key: "rack", Value: "a", Effect: corev1.TaintEffectNoSchedule}), args)
 	}
 }
