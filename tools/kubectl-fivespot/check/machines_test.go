@@ -97,6 +97,13 @@ func TestFleet_WarnsAboutARenamedNode(t *testing.T) {
 	}
 }
 
+func TestTemplates_WarningAboutARenamedNodeHidesNoError(t *testing.T) {
+	sm := fromYAML[machine](t, `metadata: {name: server-1}, spec: {bootstrapSpec: {apiVersion: bootstrap.cluster.x-k8s.io/v1beta2,
+		kind: K0sWorkerConfig, spec: {args: ['--kubelet-extra-args=--hostname-override=other']}}}`)
+	found := fmt.Sprint((&Checker{Client: fake.NewFakeClient()}).templates(&sm))
+	require.Regexp(t, "error .*K0sWorkerConfig .* is not served.* warning .*--hostname-override", found)
+}
+
 func remoteMachine(spec string) string {
 	return "infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachine, spec: {" + spec + "}}"
 }
