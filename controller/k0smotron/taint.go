@@ -66,8 +66,10 @@ func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
 		parameter  = `\$\{[^}]*\}`
 		value      = `(` + literal + `|` + command + `|` + backquoted + `|` + parameter + `)*`
 	)
-	pattern := regexp.MustCompile(`[^\w./-]` + regexp.QuoteMeta(taint.Key) + `(=` + value + `)?:` + regexp.QuoteMeta(string(taint.Effect)))
-	return pattern.MatchString(args) || pattern.MatchString(strings.NewReplacer(`"`, "", `'`, "").Replace(args))
+	pattern := regexp.QuoteMeta(taint.Key) + `(=` + value + `)?:` + regexp.QuoteMeta(string(taint.Effect))
+	asWritten := regexp.MustCompile(`[^\w./-]` + pattern)
+	unquoted := regexp.MustCompile(`(taints=|[^\w./=-])` + pattern) // after another =, the key is a taint's value
+	return asWritten.MatchString(args) || unquoted.MatchString(strings.NewReplacer(`"`, "", `'`, "").Replace(args))
 }
 
 // RegisteredTaints returns those of spec.nodeTaints with which the Node of a Machine registers.

@@ -86,6 +86,7 @@ func TestHasTaint_ReadsArgsLikeAShell(t *testing.T) {
 		`--taints=rack="a":NoExecute`:                            false,
 		`--taints=rack="a":PreferNoSchedule`:                     false,
 		`--taints=example.org/"rack":NoSchedule`:                 false,
+		`--taints=other="rack":NoSchedule`:                       false,
 		`--taints=racks="a":NoSchedule`:                          false,
 		`--taints=rack=$(a):NoExecute,other=$(b):NoSchedule`:     false,
 		`--labels=rack=a --taints=other:NoSchedule`:              false,
