@@ -41,8 +41,8 @@ const passTimeout = 20 * time.Second
 // emptyDir. The machine is removed in any case, and pods that are not evicted end without their
 // grace period. Completed pods are ignored.
 //
-// began is the start of the drain. A replacement that has landed on the Node since then, because it
-// tolerates the cordon, is neither evicted nor returned. It ends with the Node.
+// began is the start of the drain. A replacement pod that has landed on the Node since then, because
+// it tolerates the cordon, is neither evicted nor returned. The clean-up of the host kills it.
 func Pass(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule, began time.Time, answer func(error)) (Left, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
@@ -69,9 +69,9 @@ func Pass(ctx context.Context, connection *childcluster.Connection, node *childc
 	return append(waiting, asked...).waitedFor(node.Silent), nil
 }
 
-// Remaining returns the pods that Pass would still wait for and the replacements that it ignores,
-// unless they were deleted with ShortGrace. Without the right to list namespaces, these count as
-// having no labels.
+// Remaining returns the pods that Pass would still wait for and the replacement pods that it ignores,
+// unless they were deleted with ShortGrace. Without the right to list namespaces, it treats all
+// namespaces as having no labels.
 func Remaining(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule) ([]metav1.PartialObjectMetadata, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()

@@ -15,7 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
-// replacementCandidates returns the pods whose metadata fits a replacement for an evicted pod: a
+// replacementCandidates returns the UIDs of the pods that may have replaced an evicted pod: a
 // controller has created them during the drain, and the drain would evict them. Pods of Jobs are
 // left out, because they may need their grace period to save their work.
 func replacementCandidates(pods []metav1.PartialObjectMetadata, namespaces map[string]labels.Set, rules []Rule, began time.Time) map[types.UID]bool {
@@ -39,7 +39,7 @@ func replacementCandidates(pods []metav1.PartialObjectMetadata, namespaces map[s
 // a remote volume is still evicted, so that the kubelet unmounts the volume.
 //
 // If the specs cannot be listed, for example because they exceed the size limit of a response, it
-// removes nothing. Otherwise that error would cost all other pods their eviction.
+// returns all pods. Failing the pass instead would keep the other pods from being evicted.
 func withoutReplacements(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, pods []metav1.PartialObjectMetadata, candidates map[types.UID]bool) []metav1.PartialObjectMetadata {
 	if len(candidates) == 0 {
 		return pods
@@ -52,11 +52,13 @@ func withoutReplacements(ctx context.Context, connection *childcluster.Connectio
 	stays := map[types.UID]bool{}
 	for i := range withSpecs {
 		uid, spec := withSpecs[i].UID, &withSpecs[i].Spec
-		stays[uid] = candidates[uid] && slices.ContainsFunc(spec.Tolerations, toleratesCordon) && !slices.ContainsFunc(spec.Volumes, isRemote)
+		stays[uid] = candidates[uid] && toleratesNoSchedule(spec, corev1.TaintNodeUnschedulable) && !slices.ContainsFunc(spec.Volumes, isRemote)
 	}
 	return slices.DeleteFunc(pods, func(pod metav1.PartialObjectMetadata) bool { return stays[pod.UID] })
 }
 
-func toleratesCordon(t corev1.Toleration) bool {
-	return t.ToleratesTaint(logr.Discard(), &corev1.Taint{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule}, false)
+// toleratesNoSchedule reports whether a pod tolerates the NoSchedule taint with that key.
+func toleratesNoSchedule(spec *corev1.PodSpec, key string) bool {
+	taint := &corev1.Taint{Key: key, Effect: corev1.TaintEffectNoSchedule}
+	return slices.ContainsFunc(spec.Tolerations, func(t corev1.Toleration) bool { return t.ToleratesTaint(logr.Discard(), taint, false) })
 }

@@ -2,9 +2,7 @@ package drain
 
 import (
 	"context"
-	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -23,14 +21,10 @@ func DeleteUnprotectedPods(ctx context.Context, connection *childcluster.Connect
 	for i := range pods {
 		pod := metav1.PartialObjectMetadata{ObjectMeta: pods[i].ObjectMeta}
 		_, mirror := pod.Annotations[corev1.MirrorPodAnnotationKey]
-		comesBack := childcluster.EndsWithNode(&pod) && slices.ContainsFunc(pods[i].Spec.Tolerations, toleratesMissingAgent)
+		comesBack := childcluster.EndsWithNode(&pod) && toleratesNoSchedule(&pods[i].Spec, reclaim.TaintAgentNotArmed)
 		if !mirror && !comesBack && !IsEnding(&pod) {
 			doomed = append(doomed, pod)
 		}
 	}
 	return DeletePods(ctx, connection, doomed, ShortGrace, AgentNotArmed)
-}
-
-func toleratesMissingAgent(t corev1.Toleration) bool {
-	return t.ToleratesTaint(logr.Discard(), &corev1.Taint{Key: reclaim.TaintAgentNotArmed, Effect: corev1.TaintEffectNoSchedule}, false)
 }

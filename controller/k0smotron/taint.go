@@ -57,18 +57,19 @@ func nodeTaintsToRegister(sm *v1alpha1.ScheduledMachine, args string) string {
 }
 
 // hasTaint reports whether args has a taint with the same key and effect. k0smotron passes args to a
-// shell, so the taint may be quoted and its value computed.
+// shell, so the taint may be quoted and its value computed. It searches args with and without
+// their quotes, because a quote can be all that separates the key from the text before it.
 func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
 	const (
 		literal    = "[^\\s:,`]"
-		command    = `\$\((\([^)]*\)|[^)])*\)` // $(…), which may contain further ones
+		command    = `\$\((\([^)]*\)|[^)])*\)` // $(…), with one level of inner parentheses
 		backquoted = "`[^`]*`"
 		parameter  = `\$\{[^}]*\}`
 		value      = `(` + literal + `|` + command + `|` + backquoted + `|` + parameter + `)*`
 	)
 	pattern := regexp.QuoteMeta(taint.Key) + `(=` + value + `)?:` + regexp.QuoteMeta(string(taint.Effect))
 	asWritten := regexp.MustCompile(`[^\w./-]` + pattern)
-	unquoted := regexp.MustCompile(`(taints=|[^\w./=-])` + pattern) // after another =, the key is a taint's value
+	unquoted := regexp.MustCompile(`(taints=|[^\w./=-])` + pattern) // the key gpu must not match dedicated='gpu'
 	return asWritten.MatchString(args) || unquoted.MatchString(strings.NewReplacer(`"`, "", `'`, "").Replace(args))
 }
 
