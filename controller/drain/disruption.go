@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -45,7 +46,7 @@ func readsDisruption(pod *metav1.PartialObjectMetadata) bool {
 	if owner == nil {
 		return len(pod.Finalizers) > 0
 	}
-	return owner.Kind != "ReplicaSet" && owner.Kind != "StatefulSet" && owner.Kind != "ReplicationController"
+	return !childcluster.EndsWithNode(pod) && !slices.Contains([]string{"ReplicaSet", "StatefulSet", "ReplicationController"}, owner.Kind)
 }
 
 // markAll marks, in parallel, the pods whose controller may read the condition.
@@ -79,7 +80,8 @@ func (d Disruption) mark(ctx context.Context, connection *childcluster.Connectio
 }
 
 // patch writes the condition. With final it also sets the phase Failed, unless the pod has ended:
-// a Job with a podFailurePolicy does not replace a pod before that.
+// a Job with a podFailurePolicy does not replace a pod before that. A final NotLent keeps an earlier
+// condition, which says why the machine has left.
 func (d Disruption) patch(ctx context.Context, c client.Client, pod *metav1.PartialObjectMetadata, final bool) error {
 	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
 	metadata := map[string]any{"uid": pod.UID}
@@ -93,12 +95,19 @@ func (d Disruption) patch(ctx context.Context, c client.Client, pod *metav1.Part
 			return err
 		}
 		metadata["resourceVersion"], status["phase"] = target.ResourceVersion, corev1.PodFailed
+		if d == NotLent && slices.ContainsFunc(target.Status.Conditions, isDisruption) {
+			delete(status, "conditions")
+		}
 	}
 	patch, err := json.Marshal(map[string]any{"metadata": metadata, "status": status})
 	if err != nil {
 		return err
 	}
 	return c.Status().Patch(ctx, target, client.RawPatch(types.StrategicMergePatchType, patch))
+}
+
+func isDisruption(c corev1.PodCondition) bool {
+	return c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue
 }
 
 // MarkRemaining sets the condition on the pods that a drain has left, before the clean-up of the

@@ -3,7 +3,7 @@
 // returns the remaining pods.
 //
 // It also ends pods without a drain: DeletePods for emergencies, TakeOutOfService for Nodes whose
-// kubelet has stopped reporting.
+// kubelet has stopped reporting, and DeleteDeadPods for Nodes that no longer exist.
 //
 // The caller decides when a Node is drained and for how long.
 package drain

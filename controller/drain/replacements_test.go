@@ -78,12 +78,8 @@ func passOver(t *testing.T, rules []Rule, listErr error, pods ...client.Object) 
 			return c.List(ctx, list, opts...)
 		},
 	})
-	children, key := childcluster.NewFake(), childcluster.ClusterKey{Namespace: "team-a", Name: "child"}
-	children.Connect(key, api, api)
-	connection, err := children.Get(key)
-	require.NoError(t, err)
 	answers := make(chan error, len(pods))
-	left, err := Pass(t.Context(), connection, &childcluster.Node{Name: "ws-1"}, rules, drainStart, func(err error) { answers <- err })
+	left, err := Pass(t.Context(), connect(t, api), &childcluster.Node{Name: "ws-1"}, rules, drainStart, func(err error) { answers <- err })
 	require.NoError(t, err)
 	result.left, result.evictions = left.String(), len(answers)
 	return result
@@ -129,6 +125,12 @@ func TestPass_ReplacementDoesNotDelayPodsOfAHigherOrder(t *testing.T) {
 	rules := []Rule{{Behavior: Evict, Order: 1, Pods: []PodSelector{selecting("app=db", "")}}}
 	got := passOver(t, rules, nil, replacement("app"), replacement("db", createdAfter(-time.Hour), labelled("app", "db")))
 	require.Equal(t, passResult{left: "terminating: shop/db", evictions: 1, specLists: 1}, got)
+}
+
+func TestPass_AppliesTheRuleOfItsNamespaceToAReplacement(t *testing.T) {
+	rules := []Rule{{Behavior: WaitCompleted, Pods: []PodSelector{selecting("", "team=batch")}}}
+	shop := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop", Labels: map[string]string{"team": "batch"}}}
+	require.Equal(t, passResult{left: "not evicted, waiting for completion: shop/app"}, passOver(t, rules, nil, shop, replacement("app")))
 }
 
 func TestPass_EvictsAllPodsIfTheirSpecsCannotBeListed(t *testing.T) {

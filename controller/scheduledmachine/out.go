@@ -51,11 +51,15 @@ func (r *Reconciler) checkHostClean(ctx context.Context, s *scope) (wait, error)
 	return wait{until: s.after(hostprobe.Interval)}, nil
 }
 
-// hostHasLeft reports whether the last status had a Machine whose host had joined, and that no user
-// has abandoned.
+// hostHasLeft is hadJoined, unless a user has abandoned that Machine.
 func (s *scope) hostHasLeft() bool {
+	return s.hadJoined() && s.sm.Annotations[v1alpha1.AbandonAnnotation] != string(s.before.Status.MachineRef.UID)
+}
+
+// hadJoined reports whether the last status had a Machine whose host had joined.
+func (s *scope) hadJoined() bool {
 	last := &s.before.Status
-	if last.MachineRef == nil || s.sm.Annotations[v1alpha1.AbandonAnnotation] == string(last.MachineRef.UID) {
+	if last.MachineRef == nil {
 		return false
 	}
 	reclaimed := last.Reclaim != nil && last.Reclaim.MachineUID == last.MachineRef.UID
