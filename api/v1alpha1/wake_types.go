@@ -15,8 +15,8 @@ const ConditionWakeFailed = "WakeFailed"
 const ReasonHostStaysSilent = "HostStaysSilent"
 
 // ConditionWakeSuspended, present while true: the host has refused to join because of
-// /etc/5spot/keep, and is not woken until it has joined again, or ReleaseAnnotation has
-// the value of WakeSuspension.
+// /etc/5spot/keep or for an unknown cause, and is not woken until it has joined again, or
+// ReleaseAnnotation has the value of WakeSuspension.
 const ConditionWakeSuspended = "WakeSuspended"
 
 // WakeSuspension returns the lastTransitionTime of the condition WakeSuspended in RFC 3339, or "".

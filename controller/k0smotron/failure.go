@@ -5,12 +5,51 @@ import (
 	"encoding/hex"
 	"strconv"
 	"strings"
+	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/json"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
+
+const (
+	// messageDelay is how long FailureMessage waits for the field failureMessage. k0smotron writes it in a
+	// second request, after the condition.
+	messageDelay = 10 * time.Second
+	// conditionPrefix begins a failure message that is the text of the condition.
+	conditionPrefix = "BootstrapExecSucceeded is False: "
+)
+
+// FailureMessage returns k0smotron's message about the last failed attempt to join the host of a
+// RemoteMachine, or "". k0smotron has deprecated the field failureMessage. Without that field, the
+// message is that of the condition BootstrapExecSucceeded.
+func FailureMessage(remoteMachine *unstructured.Unstructured, now time.Time) string {
+	message, _, _ := unstructured.NestedString(remoteMachine.Object, "status", "deprecated", "v1beta1", "failureMessage")
+	if message == "" {
+		message, _, _ = unstructured.NestedString(remoteMachine.Object, "status", "failureMessage") // v1beta1
+	}
+	if message != "" || remoteMachine.GetDeletionTimestamp() != nil {
+		return message // a deletion removes the field, but not the condition
+	}
+	return conditionFailure(remoteMachine, now)
+}
+
+func conditionFailure(remoteMachine *unstructured.Unstructured, now time.Time) string {
+	field, _, _ := unstructured.NestedFieldNoCopy(remoteMachine.Object, "status", "conditions")
+	conditions, _ := field.([]any)
+	for _, entry := range conditions {
+		if c, _ := entry.(map[string]any); c["type"] == "BootstrapExecSucceeded" && c["status"] == "False" {
+			message, _ := c["message"].(string)
+			changed, _ := c["lastTransitionTime"].(string)
+			if since, err := time.Parse(time.RFC3339, changed); err == nil && now.Sub(since) >= messageDelay {
+				return conditionPrefix + message
+			}
+		}
+	}
+	return ""
+}
 
 // exitStatus returns the status of the command in a failure message, or 0.
 func exitStatus(failureMessage string) int {

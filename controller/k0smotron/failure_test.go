@@ -2,8 +2,11 @@ package k0smotron
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
 )
 
 func TestExplainFailure(t *testing.T) {
@@ -39,5 +42,47 @@ func TestDownloadOf(t *testing.T) {
 	require.Empty(t, downloadOf(map[string]any{"preInstalledK0s": true}))
 	for given, want := range map[string]string{"http://a:8000/k0s": "http://a:8000/k0s", "https://$(hostname)/k0s": "", "oci://a/k0s": ""} {
 		require.Equal(t, want, downloadOf(map[string]any{"downloadURL": given}))
+	}
+}
+
+func TestFailureMessage_FallsBackToTheCondition(t *testing.T) {
+	const (
+		exited = "Process exited with status "
+		field  = "failureMessage: " + exited + "75"
+		silent = "status: 'False', message: See the log"
+	)
+	changed := time.Date(2026, 4, 20, 19, 0, 0, 0, time.UTC)
+	condition := func(fields string) string {
+		return "conditions: [{type: Ready, status: 'False', message: " + exited + "77, lastTransitionTime: '2026-04-20T18:00:00Z'}, " +
+			"{type: BootstrapExecSucceeded, lastTransitionTime: '2026-04-20T19:00:00Z', " + fields + "}]"
+	}
+	for name, tt := range map[string]struct {
+		metadata, status string
+		age              time.Duration
+		failed           bool
+		reason           JoinRefusalReason
+	}{
+		"no status":                     {},
+		"the field of v1beta1":          {status: field, failed: true, reason: ProgramRuns},
+		"the field of v1beta2":          {status: "deprecated: {v1beta1: {" + field + "}}", failed: true, reason: ProgramRuns},
+		"field and condition":           {status: field + ", " + condition(silent), age: time.Hour, failed: true, reason: ProgramRuns},
+		"a field without a status":      {status: "failureMessage: down, " + condition(silent), age: time.Hour, failed: true},
+		"the field may follow":          {status: condition(silent), age: 9 * time.Second},
+		"no field has followed":         {status: condition(silent), age: 10 * time.Second, failed: true, reason: UnknownCause},
+		"a condition without a message": {status: condition("status: 'False'"), age: time.Hour, failed: true, reason: UnknownCause},
+		"a refusal in the condition":    {status: condition("status: 'False', message: " + exited + "76"), age: time.Hour, failed: true, reason: KeptByOwner},
+		"a failure in the condition":    {status: condition("status: 'False', message: " + exited + "22"), age: time.Hour, failed: true},
+		"the join has succeeded":        {status: condition("status: 'True'"), age: time.Hour},
+		"the result is not known":       {status: condition("status: Unknown"), age: time.Hour},
+		"being deleted":                 {metadata: "deletionTimestamp: '2026-04-20T19:30:00Z'", status: condition(silent), age: time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			remote := &unstructured.Unstructured{}
+			require.NoError(t, yaml.Unmarshal([]byte("{metadata: {"+tt.metadata+"}, status: {"+tt.status+"}}"), &remote.Object))
+			message := FailureMessage(remote, changed.Add(tt.age))
+			require.Equal(t, tt.failed, message != "", message)
+			reason, _ := JoinRefusal(message)
+			require.Equal(t, tt.reason, reason)
+		})
 	}
 }

@@ -62,16 +62,6 @@ func joinCheck(sm *v1alpha1.ScheduledMachine) string {
 	return hash
 }
 
-// FailureMessage returns k0smotron's message about the last failed attempt to join the host of a
-// RemoteMachine, or "".
-func FailureMessage(remoteMachine *unstructured.Unstructured) string {
-	message, _, _ := unstructured.NestedString(remoteMachine.Object, "status", "deprecated", "v1beta1", "failureMessage")
-	if message == "" {
-		message, _, _ = unstructured.NestedString(remoteMachine.Object, "status", "failureMessage") // v1beta1
-	}
-	return message
-}
-
 // SSHAddress returns the address at which k0smotron reaches the host of an infrastructure object
 // over SSH. ok is false for other kinds, with a provisionJob, and for a pool machine without an
 // address.

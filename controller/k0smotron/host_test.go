@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
@@ -27,16 +26,6 @@ func TestJoinRefusal(t *testing.T) {
 		require.Equal(t, want, reason, message)
 		require.Equal(t, want != "", refused, message)
 	}
-}
-
-func TestFailureMessage(t *testing.T) {
-	for _, status := range []map[string]any{
-		{"failureMessage": "down"},
-		{"deprecated": map[string]any{"v1beta1": map[string]any{"failureMessage": "down"}}},
-	} {
-		require.Equal(t, "down", FailureMessage(&unstructured.Unstructured{Object: map[string]any{"status": status}}))
-	}
-	require.Empty(t, FailureMessage(&unstructured.Unstructured{Object: map[string]any{}}))
 }
 
 func TestJoinOf_RecognizesStandardKubeletDirectory(t *testing.T) {

@@ -32,10 +32,11 @@ const (
 	ResetFailed      JoinRefusalReason = "ResetFailed"
 	ToolMissing      JoinRefusalReason = "ToolMissing"
 	HostNotWritable  JoinRefusalReason = "HostNotWritable"
+	UnknownCause     JoinRefusalReason = "UnknownCause"
 )
 
 type refusal struct {
-	// status is the exit status of the join command, or 0 if the command has not run.
+	// status is the exit status of the join command, or 0 if k0smotron reports none.
 	status  int
 	message string
 }
@@ -83,17 +84,23 @@ func refusals() map[JoinRefusalReason]refusal {
 		HostNotWritable: {0, "The SSH user may not write to the host. " +
 			"A user other than root needs useSudo in spec.infrastructureSpec.spec, and sudo without a password. " +
 			"Try: ssh USER@ADDRESS sudo -n test -w /etc"},
+		UnknownCause: {0, "The join has failed for an unknown cause, because k0smotron does not report it. The owner may have refused it, " +
+			"so the Machine is kept and the join is retried. On the host, see: sudo journalctl -t 5spot-join. " +
+			"If that shows no refusal, see the log of k0smotron's infrastructure controller"},
 	}
 }
 
 // JoinRefusal returns why a host refused to join, from the failure message of its RemoteMachine.
 // refused is false for any other failure. A user's command that exits with the same status counts
-// as a refusal.
+// as a refusal. So does a condition without an exit status, because it may hide the owner's refusal.
 func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool) {
 	if strings.Contains(failureMessage, "failed to upload file") {
 		return HostNotWritable, true
 	}
 	status := exitStatus(failureMessage)
+	if status == 0 && strings.HasPrefix(failureMessage, conditionPrefix) {
+		return UnknownCause, true
+	}
 	if status == 0 {
 		return "", false
 	}
@@ -126,9 +133,9 @@ func FailedPast(failureMessage, refusalMessage string) bool {
 }
 
 // NeedsPerson reports whether the refusal lasts until the host or the spec is corrected. The other
-// refusals follow from the owner's use of the host, and end by themselves.
+// refusals follow from the owner's use of the host, or may do so, and end by themselves.
 func (r JoinRefusalReason) NeedsPerson() bool {
-	return r != "" && !slices.Contains([]JoinRefusalReason{ProgramRuns, KeptByOwner, OnBattery, MemoryInUse}, r)
+	return r != "" && !slices.Contains([]JoinRefusalReason{ProgramRuns, KeptByOwner, OnBattery, MemoryInUse, UnknownCause}, r)
 }
 
 // Message returns the cause and its remedy for an operator. It contains no text from the host.

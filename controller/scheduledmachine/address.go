@@ -105,7 +105,7 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 	}
 	first, recorded := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	provisioned, _ := capi.InfrastructureReady(machine)
-	mayJoin := k0smotron.FailureMessage(object) == "" && s.now.Sub(machine.GetCreationTimestamp().Time) < joinLimit
+	mayJoin := k0smotron.FailureMessage(object, s.now) == "" && s.now.Sub(machine.GetCreationTimestamp().Time) < joinLimit
 	createdForIt := !recorded || first == address
 	onHost := provisioned || mayJoin
 	return loginAddress(object) == address && createdForIt && onHost, nil

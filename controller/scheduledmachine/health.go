@@ -92,7 +92,7 @@ func (s *scope) joinFailure() string {
 	if s.infrastructure == nil || s.state() != joining || !k0smotron.GetsJoinCheck(s.sm) {
 		return ""
 	}
-	return k0smotron.FailureMessage(s.infrastructure)
+	return k0smotron.FailureMessage(s.infrastructure, s.now)
 }
 
 // replaceable reports whether the Machine can be judged and deleted. Without bootstrap data its

@@ -22,7 +22,7 @@ func (s *scope) maySetUpSlowly() bool {
 	if s.infrastructure == nil {
 		return inTime && !k0smotron.GetsJoinCheck(s.sm)
 	}
-	return inTime && k0smotron.FailureMessage(s.infrastructure) == ""
+	return inTime && k0smotron.FailureMessage(s.infrastructure, s.now) == ""
 }
 
 // readProviderQueue sets providerQueueMoves for a join that is overdue. k0smotron has a few workers for

@@ -81,7 +81,7 @@ func wakeFacts(s *scope) waking.Facts {
 		f.ReadySince = s.node.Since
 	case s.node != nil && s.node.Silent:
 		f.SilentSince = s.node.Since
-	case refused && reason == k0smotron.KeptByOwner:
+	case reason == k0smotron.KeptByOwner, reason == k0smotron.UnknownCause:
 		f.Refusal = waking.Keep
 	case refused:
 		f.Refusal = waking.Busy
@@ -140,14 +140,28 @@ func setWakeRecord(s *scope, record waking.Record) {
 	}
 	var failure, suspension string
 	if record.Kept {
-		suspension = fmt.Sprintf("The host is not woken: it refused to join because /etc/5spot/keep exists. "+
-			"When its owner has deleted that file: kubectl fivespot return %s -n %s", s.sm.Name, s.sm.Namespace)
+		suspension = wakeSuspendedMessage(s)
 	}
 	if record.Failed {
 		failure = wakeFailedMessage(s.sm.Spec.WakeOnLAN)
 	}
 	s.setWhileTrue(v1alpha1.ConditionWakeFailed, record.Failed, v1alpha1.ReasonHostStaysSilent, failure)
 	s.setWhileTrue(v1alpha1.ConditionWakeSuspended, record.Kept, v1alpha1.ReasonKeptByOwner, suspension)
+}
+
+// wakeSuspendedMessage names the refusal that suspends the waking. The condition outlasts the Machine,
+// so it keeps its message while there is no such refusal.
+func wakeSuspendedMessage(s *scope) string {
+	resume := fmt.Sprintf("kubectl fivespot return %s -n %s", s.sm.Name, s.sm.Namespace)
+	switch reason, _ := k0smotron.JoinRefusal(s.joinFailure()); reason {
+	case k0smotron.KeptByOwner:
+		return "The host is not woken: it refused to join because /etc/5spot/keep exists. When its owner has deleted that file: " + resume
+	case k0smotron.UnknownCause:
+		return "The host is not woken: its join has failed for an unknown cause, which may be its owner's opt-out. " +
+			"On the host, see: sudo journalctl -t 5spot-join. When its owner agrees: " + resume
+	default:
+		return s.condition(v1alpha1.ConditionWakeSuspended).message
+	}
 }
 
 // withWakeSuspension adds to status.message why a host is left asleep, now or when the schedule opens.

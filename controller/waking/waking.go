@@ -30,7 +30,7 @@ const (
 	NoRefusal Refusal = iota
 	// Busy is a listed program, or another cause that can end without the owner's decision.
 	Busy
-	// Keep is the file /etc/5spot/keep.
+	// Keep is the file /etc/5spot/keep, or an unknown cause, which may be that file.
 	Keep
 )
 

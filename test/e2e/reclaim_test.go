@@ -102,7 +102,7 @@ func (s *environment) refusesToJoin() {
 	s.onHost("systemctl", "start", "owner")
 	s.lend("java")
 	s.await("the host refuses", func() bool {
-		reason, _ := k0smotron.JoinRefusal(k0smotron.FailureMessage(s.remoteMachine()))
+		reason, _ := k0smotron.JoinRefusal(k0smotron.FailureMessage(s.remoteMachine(), time.Now()))
 		return reason == k0smotron.ProgramRuns
 	})
 	require.Nil(s, s.node())

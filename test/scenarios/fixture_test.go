@@ -50,7 +50,19 @@ type desk = hostFixture
 // withDesk runs a scenario with the host ws-1, which has no ScheduledMachine yet.
 func withDesk(t *testing.T, scenario func(*testing.T, desk)) {
 	t.Helper()
-	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
+	withOptions(t, sim.Options{}, scenario)
+}
+
+// withRefusals runs a scenario like withDesk, for a k0smotron with and without failureMessage.
+func withRefusals(t *testing.T, scenario func(*testing.T, desk)) {
+	t.Helper()
+	t.Run("with failureMessage", func(t *testing.T) { withDesk(t, scenario) })
+	t.Run("without failureMessage", func(t *testing.T) { withOptions(t, sim.Options{NoFailureMessage: true}, scenario) })
+}
+
+func withOptions(t *testing.T, o sim.Options, scenario func(*testing.T, desk)) {
+	t.Helper()
+	sim.Run(t, o, func(t *testing.T, w *sim.World) {
 		enforceRole(t, w)
 		scenario(t, hostFixture{w.Host("ws-1"), t, w})
 	})

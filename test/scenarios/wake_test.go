@@ -11,6 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/sim"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
 // openAtNight is a schedule that opens when the world begins.
@@ -127,7 +128,7 @@ func TestWake_ClosingAndOpeningKeepsARefusal(t *testing.T) {
 }
 
 func TestWake_KeepEndsWakingUntilTheHostHasJoined(t *testing.T) {
-	withDesk(t, func(t *testing.T, d hostFixture) {
+	withRefusals(t, func(t *testing.T, d hostFixture) {
 		d.Break(sim.KeepFile)
 		d.w.Add(d.Name, sim.WakeOnLAN, openAtNight)
 		d.awaitCondition("WakeSuspended=True/KeptByOwner", "kubectl fivespot return ws-1 -n team-a")
@@ -146,7 +147,7 @@ func TestWake_KeepEndsWakingUntilTheHostHasJoined(t *testing.T) {
 }
 
 func TestWake_ReturnResumesWakingOnce(t *testing.T) {
-	withDesk(t, func(t *testing.T, d hostFixture) {
+	withRefusals(t, func(t *testing.T, d hostFixture) {
 		resume := func() {
 			d.annotate(d.SM(), v1alpha1.ReleaseAnnotation, fmt.Sprintf("%q", d.SM().Status.WakeSuspension()))
 		}
@@ -155,7 +156,7 @@ func TestWake_ReturnResumesWakingOnce(t *testing.T) {
 		d.awaitCondition("WakeSuspended=True/KeptByOwner", "")
 		d.PowerOff()
 		d.w.Pass(10 * time.Minute)
-		require.Regexp(t, "^The host is not woken.*/etc/5spot/keep.*fivespot return", d.SM().Status.Message)
+		require.Regexp(t, "^The host is not woken.*"+check.WakeSuspensionCause(d.SM())+".*fivespot return", d.SM().Status.Message)
 
 		resume()
 		d.w.Await("the host is woken", 12*time.Minute, d.On)

@@ -17,6 +17,8 @@ const (
 	remoteWorkers = 5
 	// tokenLife is how long the bootstrap data let a host join. They are created right after the Machine.
 	tokenLife = 24 * time.Hour
+	// messageDelay is the time between the two writes of a failure.
+	messageDelay = 100 * time.Millisecond
 )
 
 // k0smotron simulates its RemoteMachine controller: it reaches hosts over SSH, one command after
@@ -68,7 +70,9 @@ func (k *k0smotron) next() {
 func (k *k0smotron) done(name, failure string) {
 	changed := k.running[name]
 	delete(k.running, name)
-	k.note(name, failure)
+	if failure != "" {
+		k.noteFailure(name, failure)
+	}
 	switch {
 	case failure == "":
 		k.failures[name] = 0
@@ -93,15 +97,36 @@ func (k *k0smotron) backoff(name string) time.Duration {
 	return steps[min(k.failures[name], len(steps)-1)] * time.Second
 }
 
-// note writes what became of an attempt into the RemoteMachine.
-func (k *k0smotron) note(name, failure string) {
-	k.write(name, func(remote *unstructured.Unstructured) {
-		if failure == "" {
-			unstructured.RemoveNestedField(remote.Object, "status", "deprecated")
-			return
-		}
-		set(remote, failure, "status", "deprecated", "v1beta1", "failureMessage")
+// noteFailure writes a failed attempt into the RemoteMachine: first the condition, and then the
+// message in a second request.
+func (k *k0smotron) noteFailure(name, failure string) {
+	k.write(name, func(remote *unstructured.Unstructured) { setJoinCondition(remote, "False", "See the controller's log") })
+	if k.w.options.NoFailureMessage {
+		return
+	}
+	k.w.loop.After(messageDelay, func() {
+		k.write(name, func(remote *unstructured.Unstructured) {
+			set(remote, failure, "status", "deprecated", "v1beta1", "failureMessage")
+		})
 	})
+}
+
+// setProvisioned records a successful attempt.
+func setProvisioned(remote *unstructured.Unstructured, providerID string) {
+	setJoinCondition(remote, "True", "")
+	unstructured.RemoveNestedField(remote.Object, "status", "deprecated")
+	set(remote, true, "status", "initialization", "provisioned")
+	set(remote, providerID, "spec", "providerID")
+}
+
+// setJoinCondition sets the RemoteMachine's only condition, unless it has that status.
+func setJoinCondition(remote *unstructured.Unstructured, status, message string) {
+	if was, _, _ := unstructured.NestedSlice(remote.Object, "status", "conditions"); len(was) > 0 && was[0].(map[string]any)["status"] == status {
+		return
+	}
+	set(remote, []any{map[string]any{
+		"type": "BootstrapExecSucceeded", "status": status, "message": message, "lastTransitionTime": time.Now().UTC().Format(time.RFC3339),
+	}}, "status", "conditions")
 }
 
 func (k *k0smotron) write(name string, change func(*unstructured.Unstructured)) {

@@ -149,10 +149,7 @@ func (k *k0smotron) install(h *Host, machine, config *unstructured.Unstructured)
 	}
 	h.node, k.w.byNode[h.nodeName] = k.w.Node(h.nodeName), h
 	h.reconnect()
-	k.write(name, func(remote *unstructured.Unstructured) {
-		set(remote, true, "status", "initialization", "provisioned")
-		set(remote, h.k0s.providerID, "spec", "providerID")
-	})
+	k.write(name, func(remote *unstructured.Unstructured) { setProvisioned(remote, h.k0s.providerID) })
 	k.done(name, "")
 }
 

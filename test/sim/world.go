@@ -39,6 +39,8 @@ type Options struct {
 	Flags Flags
 	// Faults adds the random faults of a bad month.
 	Faults bool
+	// NoFailureMessage simulates a k0smotron without that deprecated field of the RemoteMachine.
+	NoFailureMessage bool
 	// Trace is the machine of which the story has every request and log line.
 	Trace string
 	// Plant is optional.

@@ -16,6 +16,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
 // selection selects the machines to return, by name or by all other criteria.
@@ -154,7 +155,7 @@ func (p *plugin) returnMachine(ctx context.Context, m machines, sm *v1alpha1.Sch
 	}
 	done := result{Namespace: sm.Namespace, Name: sm.Name}
 	if !named {
-		done.Message = "unchanged, because Wake-on-LAN is suspended by " + reclaim.KeepPath + "; name the machine to re-enable it"
+		done.Message = "unchanged, because Wake-on-LAN is suspended by " + check.WakeSuspensionCause(sm) + "; name the machine to re-enable it"
 		return done, nil
 	}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.ReleaseAnnotation, suspension)

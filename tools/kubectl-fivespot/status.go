@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/internal/help"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
 // statusResult is what `status` shows.
@@ -98,7 +98,7 @@ func newStatusResult(machines []v1alpha1.ScheduledMachine, now time.Time) status
 			found.Errors = append(found.Errors, note{sm.Namespace, sm.Name, problem.Message, problem.Reason})
 		}
 		if c := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionWakeSuspended); c != nil {
-			found.NotWoken = append(found.NotWoken, note{sm.Namespace, sm.Name, c.Message, "refused because of " + reclaim.KeepPath})
+			found.NotWoken = append(found.NotWoken, note{sm.Namespace, sm.Name, c.Message, "refused because of " + check.WakeSuspensionCause(sm)})
 		}
 		last := lastRemoval(&sm.Status)
 		if last == nil || last.ObservedAt.Time.Before(midnight) && !sm.Status.Reclaim.Holds() && !sm.Spec.KillSwitch {

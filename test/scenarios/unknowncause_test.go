@@ -1,0 +1,89 @@
+package scenarios
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/test/sim"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
+)
+
+func TestRefusal_KeepsItsMachineAndEndsSoonAfterItsCause(t *testing.T) {
+	for name, status := range map[string]int{
+		"program": hostscripts.StatusProgramRuns, "keep": hostscripts.StatusKept, "battery": hostscripts.StatusOnBattery, "memory": hostscripts.StatusMemoryInUse,
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRefusals(t, func(t *testing.T, d hostFixture) {
+				d.add("").Refusal = status
+				d.awaitCondition("Ready=False/HostRefuses", "")
+				d.monitor().staysQuiet(90 * time.Minute)
+				d.Refusal = 0
+				d.AwaitLent(3 * time.Minute)
+				require.Equal(t, 1, d.Joins())
+			})
+		})
+	}
+}
+
+func TestRefusal_HostThatItsOwnerKeepsIsNotWoken(t *testing.T) {
+	for cause, o := range map[string]sim.Options{reclaim.KeepPath: {}, "an unknown cause": {NoFailureMessage: true}} {
+		withOptions(t, o, func(t *testing.T, d hostFixture) {
+			d.Break(sim.KeepFile)
+			d.SuspendAfter = 20 * time.Minute
+			d.Lock()
+			d.w.Add(d.Name, sim.WakeOnLAN)
+			d.awaitCondition("Ready=False/HostRefuses", cause)
+			d.w.Pass(12 * time.Hour)
+			require.Empty(t, d.Packets())
+
+			d.PowerOn()
+			d.spec(specClosed)
+			d.awaitMachineGone()
+			d.w.Pass(time.Minute)
+			d.awaitCondition("WakeSuspended=True/KeptByOwner", cause)
+			require.Equal(t, cause, check.WakeSuspensionCause(d.SM()))
+		})
+	}
+}
+
+func TestUnknownCause_StatusSaysWhereToLook(t *testing.T) {
+	withOptions(t, sim.Options{NoFailureMessage: true}, func(t *testing.T, d hostFixture) {
+		d.Break(sim.NoLogin)
+		d.add("").awaitCondition("Ready=False/HostRefuses", "unknown cause")
+		require.Regexp(t, "journalctl -t 5spot-join.*log of k0smotron", d.SM().Status.Message)
+	})
+}
+
+// An unknown cause would suspend the waking, which a listed program does not.
+func TestUnknownCause_IsNotAssumedBetweenTheTwoWritesOfAFailure(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		has := func(path ...string) bool {
+			_, found, _ := unstructured.NestedFieldNoCopy(d.RemoteMachine().Object, path...)
+			return found
+		}
+		d.Start(sim.Program)
+		d.w.Add(d.Name, sim.WakeOnLAN)
+		d.await("the condition is written", func() bool { return d.RemoteMachine() != nil && has("status", "conditions") })
+		readsBetween := 0
+		d.w.Intercept(func(r sim.Request) sim.Answer {
+			if r.String() == "get RemoteMachine" && !has("status", "deprecated") {
+				readsBetween++
+			}
+			return sim.Answer{}
+		})
+		d.annotate(d.SM(), "example.org/reconcile", `"now"`)
+		d.w.Always("the cause is never unknown", time.Minute, func() bool {
+			return d.Condition(v1alpha1.ConditionWakeSuspended).Status == ""
+		})
+		require.NotZero(t, readsBetween)
+		require.NotContains(t, fmt.Sprint(d.Events()), "unknown cause")
+		d.awaitCondition("Ready=False/HostRefuses", "killIfCommands")
+	})
+}
