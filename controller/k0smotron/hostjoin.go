@@ -70,9 +70,11 @@ func option(arguments, name, pattern string) string {
 	if options == nil {
 		return ""
 	}
-	value := strings.NewReplacer(`"`, "", "'", "").Replace(options[len(options)-1][1])
+	value := withoutQuotes(options[len(options)-1][1])
 	return regexp.MustCompile("^" + pattern + "$").FindString(value)
 }
+
+func withoutQuotes(text string) string { return strings.NewReplacer(`"`, "", "'", "").Replace(text) }
 
 // directoriesOf returns the directories that k0s reset deletes, except those that the shell computes.
 func directoriesOf(arguments string) []string {

@@ -23,25 +23,43 @@ import (
 // controller adds the taints to the Node later.
 func addTaints(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
 	spec := bootstrap.Object["spec"].(map[string]any)
-	args, ok := listOf(spec, "args")
-	text := fmt.Sprint(args)
-	if !ok || !isKind(sm.Spec.BootstrapSpec, workerConfigKind) || strings.Contains(text, "--profile") {
-		return
-	}
-	var taints []string
-	if len(sm.Spec.KillIfCommands) > 0 {
-		if check, _ := sm.AgentCheck(); check == v1alpha1.AgentCheckOff || strings.Contains(text, reclaim.TaintAgentNotArmed) {
-			return
-		}
-		taints = append(taints, reclaim.TaintAgentNotArmed+":NoSchedule")
-	}
-	if owned := nodeTaintsToRegister(sm, text); owned != "" {
-		taints = append(taints, owned)
+	taints, owned := taintsToRegister(sm, spec)
+	if owned != "" {
 		bootstrap.SetAnnotations(labels.Merge(bootstrap.GetAnnotations(), labels.Set{v1alpha1.RegisteredTaintsAnnotation: owned}))
 	}
 	if len(taints) > 0 {
+		args, _ := listOf(spec, "args")
 		spec["args"] = slices.Concat([]any{"--taints=" + strings.Join(taints, ",")}, args)
 	}
+}
+
+// taintsToRegister returns the taints that addTaints passes to k0s, and the part that is from
+// spec.nodeTaints.
+func taintsToRegister(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) (taints []string, owned string) {
+	args, ok := listOf(bootstrap, "args")
+	text := fmt.Sprint(args)
+	if !ok || !isKind(sm.Spec.BootstrapSpec, workerConfigKind) || strings.Contains(text, "--profile") {
+		return nil, ""
+	}
+	if len(sm.Spec.KillIfCommands) > 0 {
+		if check, _ := sm.AgentCheck(); check == v1alpha1.AgentCheckOff || strings.Contains(text, reclaim.TaintAgentNotArmed) {
+			return nil, ""
+		}
+		taints = append(taints, reclaim.TaintAgentNotArmed+":NoSchedule")
+	}
+	if owned = nodeTaintsToRegister(sm, text); owned != "" {
+		taints = append(taints, owned)
+	}
+	return taints, owned
+}
+
+// OverridesTaints reports whether the kubelet's --register-with-taints replaces taints that the
+// controller passes to k0s.
+func OverridesTaints(sm *v1alpha1.ScheduledMachine) bool {
+	bootstrap := specOf(sm.Spec.BootstrapSpec)
+	taints, _ := taintsToRegister(sm, bootstrap)
+	_, flags := splitArguments(bootstrap)
+	return len(taints) > 0 && strings.Contains(flags, "--register-with-taints")
 }
 
 // nodeTaintsToRegister returns spec.nodeTaints in the format of --taints. It leaves out those that
@@ -59,6 +77,8 @@ func nodeTaintsToRegister(sm *v1alpha1.ScheduledMachine, args string) string {
 // hasTaint reports whether args has a taint with the same key and effect. k0smotron passes args to a
 // shell, so the taint may be quoted and its value computed. It searches args with and without
 // their quotes, because a quote can be all that separates the key from the text before it.
+//
+// The key gpu does not match the value in dedicated=gpu, however that is quoted.
 func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
 	const (
 		literal    = "[^\\s:,`]"
@@ -66,11 +86,16 @@ func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
 		backquoted = "`[^`]*`"
 		parameter  = `\$\{[^}]*\}`
 		value      = `(` + literal + `|` + command + `|` + backquoted + `|` + parameter + `)*`
+
+		// What can precede a key in args as they are written.
+		assignment = `(taints|[^\w"'])=["']*` // --taints= or ${TAINT:=, but not another key
+		quote      = `[^="']["']+`
+		separator  = `[^\w./="'-]`
 	)
 	pattern := regexp.QuoteMeta(taint.Key) + `(=` + value + `)?:` + regexp.QuoteMeta(string(taint.Effect))
-	asWritten := regexp.MustCompile(`[^\w./-]` + pattern)
-	unquoted := regexp.MustCompile(`(taints=|[^\w./=-])` + pattern) // the key gpu must not match dedicated='gpu'
-	return asWritten.MatchString(args) || unquoted.MatchString(strings.NewReplacer(`"`, "", `'`, "").Replace(args))
+	asWritten := regexp.MustCompile(`(` + assignment + `|` + quote + `|` + separator + `)` + pattern)
+	unquoted := regexp.MustCompile(`(taints=|[^\w./=-])` + pattern)
+	return asWritten.MatchString(args) || unquoted.MatchString(withoutQuotes(args))
 }
 
 // RegisteredTaints returns those of spec.nodeTaints with which the Node of a Machine registers.
