@@ -84,14 +84,20 @@ const (
 // so that they never run at the same time as those of the next leader.
 const stopTimeout = 1500 * time.Millisecond
 
-func newManager(ctx context.Context, cluster *rest.Config, o Options) (ctrl.Manager, error) {
-	cluster.QPS = -1 // no client-side limit: an emergency is a burst, and the API server has its own limits
+// clientConfig returns the settings of all clients of the management cluster.
+func clientConfig(cluster *rest.Config) *rest.Config {
 	cluster = rest.CopyConfig(cluster)
+	cluster.QPS = -1 // no client-side limit: an emergency is a burst, and the API server has its own limits
 	cluster.Wrap(idlewatch.Wrap)
+	cluster.WarningHandlerWithContext = newWarningLogger()
+	return cluster
+}
+
+func newManager(ctx context.Context, cluster *rest.Config, o Options) (ctrl.Manager, error) {
 	scheme := runtime.NewScheme()
 	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(scheme))
-	mgr, err := ctrl.NewManager(cluster, ctrl.Options{
+	mgr, err := ctrl.NewManager(clientConfig(cluster), ctrl.Options{
 		Scheme:                        scheme,
 		Metrics:                       metricsserver.Options{BindAddress: o.MetricsAddress},
 		HealthProbeBindAddress:        o.HealthAddress,
