@@ -1,12 +1,13 @@
 // Package compat tests the promise that what was released keeps working.
 //
 // A surface is a function that lists facts about a source tree, one per line. testdata has the facts
-// of the released versions, and the working tree must still have each. Additions pass. After a
-// release, add its commit to released.Commits and run
+// of the released versions, each with the first release that had it. The working tree must still have
+// each fact. Additions pass. After a release, add its commit to released.Commits and run
 // `SLOW_TESTS=1 go test ./test/compat -record`.
 package compat
 
 import (
+	"cmp"
 	"flag"
 	"maps"
 	"os"
@@ -101,15 +102,15 @@ func report(t *testing.T, name string, broken []table.Row) {
 }
 
 func write(t *testing.T, golden string, facts surface) {
-	commits := map[string][]string{}
+	first := map[string]string{}
 	for _, commit := range released.Commits() {
 		for _, fact := range facts(t, released.Checkout(t, commit)) {
-			commits[fact] = slices.Compact(append(commits[fact], commit))
+			first[fact] = cmp.Or(first[fact], commit)
 		}
 	}
 	text := "released\tfact\n"
-	for _, fact := range slices.Sorted(maps.Keys(commits)) {
-		text += strings.Join(commits[fact], ",") + "\t" + fact + "\n"
+	for _, fact := range slices.Sorted(maps.Keys(first)) {
+		text += first[fact] + "\t" + fact + "\n"
 	}
 	require.NoError(t, os.WriteFile(golden, []byte(text), 0o644))
 }
