@@ -8,11 +8,16 @@ import (
 	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
-// deleteDeadPods deletes the pods that have ended with the Machine. It runs in the first reconcile
-// without that Machine. An error is only logged, because Kubernetes deletes these pods a minute later.
-func deleteDeadPods(ctx context.Context, s *scope) (wait, error) {
+// deleteDeadPods deletes the pods that have ended with the Machine. It tries once, in the first
+// reconcile without that Machine. An error is only logged, because Kubernetes deletes these pods a
+// minute later.
+func (r *Reconciler) deleteDeadPods(ctx context.Context, s *scope) (wait, error) {
 	if s.machine != nil || !s.hadJoined() || s.child == nil || s.paused() {
 		return wait{}, nil
+	}
+	machine := s.before.Status.MachineRef.UID
+	if tried, _ := r.departed.Swap(key(s.sm), machine); tried == machine {
+		return wait{}, nil // the status keeps its machineRef while reconciles fail
 	}
 	// status.lastHost is kept when useSystemHostname is turned off, so the Node may have had either name.
 	names := []string{s.sm.Name}

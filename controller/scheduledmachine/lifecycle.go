@@ -60,7 +60,7 @@ func (r *Reconciler) observation() []step {
 // preparation returns the steps that precede those of every state, and may change which state that is.
 // None of them waits.
 func (r *Reconciler) preparation() []step {
-	return []step{deleteUnprotectedPods, deleteDeadPods, r.updateHold, r.adopt, r.migrate, r.checkTemplates, recordCreation, updateReplacement}
+	return []step{deleteUnprotectedPods, r.deleteDeadPods, r.updateHold, r.adopt, r.migrate, r.checkTemplates, recordCreation, updateReplacement}
 }
 
 // upkeep returns the steps that follow those of every state. None of them waits.

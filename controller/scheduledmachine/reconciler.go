@@ -79,6 +79,8 @@ type Reconciler struct {
 	failures failures
 	// unfitAddresses has the address of each ScheduledMachine with the condition HostUnfit, by its key.
 	unfitAddresses sync.Map
+	// departed has the UID of the last Machine that deleteDeadPods has handled, by the same key.
+	departed sync.Map
 }
 
 // Controller describes the controller.
@@ -138,6 +140,7 @@ func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) 
 	case apierrors.IsNotFound(err):
 		r.forgetFailure(request.NamespacedName)
 		r.unfitAddresses.Delete(request.NamespacedName)
+		r.departed.Delete(request.NamespacedName)
 		return ctrl.Result{}, nil
 	case err != nil:
 		failed := r.failures.Of(request.NamespacedName).With(err, r.Now())

@@ -77,7 +77,7 @@ func TestDeadPods_AreDeletedAfterUseSystemHostnameWasRemoved(t *testing.T) {
 	})
 }
 
-func TestDeadPods_StayIf(t *testing.T) {
+func TestDeadPods_AreLeftToKubernetes(t *testing.T) {
 	eachLent(t, "", map[string]func(hostFixture){
 		"the Cluster is paused":            func(d hostFixture) { d.pauseCluster(true) },
 		"a new Node has the same name":     func(d hostFixture) { d.register(&corev1.Node{}) },
@@ -145,6 +145,23 @@ func TestDeadPods_CostNoRequestOnceTheMachineIsOut(t *testing.T) {
 		d.w.Pass(10 * time.Minute)
 		d.w.StartController(sim.Flags{})
 		d.w.Pass(10 * time.Minute)
+	})
+}
+
+func TestDeadPods_AreListedOnceWhileTheNextJoinFails(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
+		d.answer("create Machine", webhookFails)
+		d.deleteMachine()
+		d.awaitMachineGone()
+		lists := 0
+		d.w.Intercept(func(r sim.Request) sim.Answer {
+			if r.String() == "list Pod" {
+				lists++
+			}
+			return sim.Answer{}
+		})
+		d.w.Pass(10 * time.Minute)
+		require.Equal(t, 1, lists)
 	})
 }
 
