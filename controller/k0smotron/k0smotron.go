@@ -58,8 +58,8 @@ func NeedsSystemHostname(sm *v1alpha1.ScheduledMachine) bool {
 // SetsRoleLabel reports whether args has a node-role.kubernetes.io label, in --labels or in the kubelet's
 // --node-labels. The kubelet exits if it gets such a label.
 func SetsRoleLabel(sm *v1alpha1.ScheduledMachine) bool {
-	const withinFlag = `(-?[^-])*`
-	role := regexp.MustCompile(`--(node-)?labels` + withinFlag + `[=, ]node-role\.kubernetes\.io/`)
+	const otherLabels = `((\$\([^)]*\)|\S)*, *)?`
+	role := regexp.MustCompile(`--(node-)?labels[= ]+` + otherLabels + `node-role\.kubernetes\.io/`)
 	args, _ := listOf(specOf(sm.Spec.BootstrapSpec), "args")
 	return isKind(sm.Spec.BootstrapSpec, workerConfigKind) && role.MatchString(withoutQuotes(fmt.Sprint(args)))
 }

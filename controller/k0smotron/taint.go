@@ -58,8 +58,7 @@ func taintsToRegister(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) (
 func OverridesTaints(sm *v1alpha1.ScheduledMachine) bool {
 	bootstrap := specOf(sm.Spec.BootstrapSpec)
 	taints, _ := taintsToRegister(sm, bootstrap)
-	_, flags := splitArguments(bootstrap)
-	return len(taints) > 0 && strings.Contains(flags, "--register-with-taints")
+	return len(taints) > 0 && strings.Contains(fmt.Sprint(bootstrap["args"]), "--register-with-taints")
 }
 
 // nodeTaintsToRegister returns spec.nodeTaints in the format of --taints. It leaves out those that
@@ -88,7 +87,7 @@ func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
 		value      = `(` + literal + `|` + command + `|` + backquoted + `|` + parameter + `)*`
 
 		// What can precede a key in args as they are written.
-		assignment = `(taints|[^\w"'])=["']*` // --taints= or ${TAINT:=, but not another key
+		assignment = `(taints|[{(]\w+|[^\w"'])=["']*` // to the flag or to a variable, but not to another key
 		quote      = `[^="']["']+`
 		separator  = `[^\w./="'-]`
 	)

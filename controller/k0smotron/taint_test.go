@@ -84,6 +84,8 @@ func TestHasTaint_ReadsArgsLikeAShell(t *testing.T) {
 		`--taints=$(echo rack=a:NoSchedule)`:                          true,
 		`--taints=${TAINT:=rack=a:NoSchedule}`:                        true,
 		`--taints=${TAINT:="rack:NoSchedule"}`:                        true,
+		`--taints=${TAINT=rack:NoSchedule}`:                           true,
+		`--taints=$(T=rack:NoSchedule; echo $T)`:                      true,
 		`--taints=other=rack:NoSchedule,rack:NoSchedule`:              true,
 		`--kubelet-extra-args=--register-with-taints=rack:NoSchedule`: true,
 

@@ -34,7 +34,8 @@ func TestFleet_WarnsAboutTaintsThatReplaceThoseOfTheController(t *testing.T) {
 	for spec, warns := range map[string]bool{
 		workerWith(register) + tainted:     true,
 		workerWith(register) + workstation: true,
-		workerWith("--kubelet-extra-args, '\"--register-with-taints=a:NoSchedule\"'") + tainted: true,
+		workerWith("'--debug --kubelet-extra-args=--register-with-taints=a:NoSchedule'") + tainted: true,
+		workerWith("--kubelet-extra-args, '\"--register-with-taints=a:NoSchedule\"'") + tainted:    true,
 
 		workerWith(register): false,
 		workerWith(register) + ", nodeTaints: [{key: a, value: b, effect: NoSchedule}]": false,
@@ -47,12 +48,12 @@ func TestFleet_WarnsAboutTaintsThatReplaceThoseOfTheController(t *testing.T) {
 
 func TestFleet_WarnsAboutARoleLabel(t *testing.T) {
 	for args, warns := range map[string]bool{
-		`--labels=node-role.kubernetes.io/worker=`:                           true,
-		`--labels, node-role.kubernetes.io/worker=`:                          true,
-		`'--labels "rack-id=4,node-role.kubernetes.io/worker="'`:             true,
-		`'--labels=host=$(hostname -s),node-role.kubernetes.io/worker='`:     true,
-		`--labels=node-role.kubernetes.io/worker=, --labels=rack=4`:          true,
-		`--kubelet-extra-args=--node-labels=node-role.kubernetes.io/worker=`: true,
+		`--labels=node-role.kubernetes.io/worker=`:                            true,
+		`--labels, node-role.kubernetes.io/worker=`:                           true,
+		`'--labels "rack-id=4,node-role.kubernetes.io/worker="'`:              true,
+		`'--labels=host=$(hostname --short),node-role.kubernetes.io/worker='`: true,
+		`--labels=node-role.kubernetes.io/worker=, --labels=rack=4`:           true,
+		`--kubelet-extra-args=--node-labels=node-role.kubernetes.io/worker=`:  true,
 
 		`--labels=node.kubernetes.io/rack=4`:                                  false,
 		`--labels=node-role.example.org/worker=`:                              false,
