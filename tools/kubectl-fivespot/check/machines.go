@@ -58,6 +58,10 @@ func (c *Checker) templates(sm *machine) (found []Finding) {
 	default:
 		found = append(found, failure("the next Machine cannot be created", explained(valid.Type))...)
 	}
+	if k0smotron.NeedsSystemHostname(sm) {
+		found = append(found, warning("--hostname-override renames the Node, so the controller will neither drain it nor update its taints",
+			"set spec.bootstrapSpec.spec.useSystemHostname to true, or remove that flag")...)
+	}
 	found = append(found, mistakes(sm)...)
 	if found == nil {
 		return ok("kinds are served")

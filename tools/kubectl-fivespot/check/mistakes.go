@@ -7,12 +7,8 @@ import (
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
-// mistakes warns about settings that are valid, but that break the Node when the host joins.
+// mistakes warns about taints and labels that are valid, but that break the Node when the host joins.
 func mistakes(sm *machine) (found []Finding) {
-	if k0smotron.NeedsSystemHostname(sm) {
-		found = append(found, warning("--hostname-override renames the Node, so the controller will neither drain it nor update its taints",
-			"set spec.bootstrapSpec.spec.useSystemHostname to true, or remove that flag")...)
-	}
 	for _, taint := range sm.Spec.NodeTaints {
 		if isStartUpTaint(taint.Key) {
 			found = append(found, warning("spec.nodeTaints has the start-up taint "+taint.Key+", which the controller adds again, so the Node stays empty",
