@@ -132,7 +132,7 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 	if !stalls || r.hostKillsPods(ctx, s) || !r.waitForPodDeletes(s) {
 		return 0, nil
 	}
-	if s.cleared() != nil || s.podsAlive > 0 {
+	if s.clearing.wait() != nil || s.clearing.podsAlive > 0 {
 		return pollInterval, nil
 	}
 	return 0, nil

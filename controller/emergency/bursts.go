@@ -18,9 +18,9 @@ type burst struct {
 	over     chan struct{}
 }
 
-// join adds a removal to the burst of its cluster until leave is called, which may happen more than
-// once. over is closed when all removals have left.
-func (b *bursts) join(key childcluster.ClusterKey) (leave func(), over <-chan struct{}) {
+// join adds a removal to the burst of its cluster. The period is over when each removal has ended
+// its own.
+func (b *bursts) join(key childcluster.ClusterKey) period {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.of == nil {
@@ -30,7 +30,7 @@ func (b *bursts) join(key childcluster.ClusterKey) (leave func(), over <-chan st
 		b.of[key] = &burst{over: make(chan struct{})}
 	}
 	b.of[key].removals++
-	return sync.OnceFunc(func() { b.leave(key) }), b.of[key].over
+	return period{over: b.of[key].over, end: sync.OnceFunc(func() { b.leave(key) })}
 }
 
 func (b *bursts) leave(key childcluster.ClusterKey) {

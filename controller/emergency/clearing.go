@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -27,73 +28,151 @@ const (
 	minClearingTimeout = time.Second
 )
 
-// startClearing starts to clear the Node in the background, in this order:
+// clearing is the work that runs in the background while a reconcile stores the record and deletes
+// the Node and the Machine. It has two goroutines, and neither depends on the other:
 //
-//  1. It cordons the Node, unless that is deleted. The next steps neither wait for the cordon nor
-//     depend on its success.
-//  2. It lists the pods and marks them with the condition DisruptionTarget. s.marked is closed when
-//     that is done, or after markLimit.
-//  3. It waits for the end of the head start, if the host kills the pods itself, the Node uses no
-//     volumes and the removal is not recorded yet. The host kills the pods once the Node or the
-//     Machine is deleted, and the pods' deletes would delay that.
-//  4. It deletes the pods.
+//   - cordonUnlessGone cordons the Node. In the scope, it writes steps.CordonedAt.
+//   - deletePods lists the pods, marks them with the condition DisruptionTarget, waits for the end of
+//     the head start and deletes them. In the scope, it writes steps.Pods* and known.sawPods.
 //
-// During concurrent removals, the cordon also waits for the end of the head start, because it needs
-// no request once the Node is gone.
-//
-// s.giveWay waits for the deletes of concurrent removals. s.cleared ends the head start, and waits
-// for all steps. s.clearingDeadline limits that wait in waitForPodDeletes.
-func (r *Reconciler) startClearing(ctx context.Context, s *scope) {
+// What they write must not be read before wait has returned.
+type clearing struct {
+	// newClearing sets these fields before the goroutines start.
+
+	// marking delays the Node's DELETE until its pods are marked, for at most markLimit.
+	marking period
+	// headStart delays the deletes of the pods, so that those of the Node and the Machine come first.
+	headStart period
+	// burst lasts until all removals in the child cluster have deleted their Nodes and Machines.
+	burst period
+	// deadline is when waitForPodDeletes gives up.
+	deadline time.Time
+	// concurrent reports whether several removals had not completed their deletes.
+	concurrent bool
+	// nodeWasDeleted reports whether an earlier reconcile has deleted the Node.
+	nodeWasDeleted bool
+	// takesPods reports whether the Node was neither cordoned nor deleted.
+	takesPods bool
+
+	// deleteNode sets nodeJustDeleted for a postponed cordon. The informer cache alone does not prove
+	// the deletion, because it also lacks a Node that has just registered.
+	nodeJustDeleted atomic.Bool
+
+	goroutines sync.WaitGroup
+
+	// The goroutine of the cordon writes this field.
+	cordonErr error
+
+	// The goroutine of the pods writes these fields.
+	podErr    error
+	podsAlive int // pods whose containers may still run
+}
+
+// period is a time during which another step waits. end may be called more than once.
+type period struct {
+	over <-chan struct{}
+	end  func()
+}
+
+// startClearing starts the goroutines of a clearing. It returns nil if there is no Node to clear, or
+// no connection to its cluster.
+func (r *Reconciler) startClearing(ctx context.Context, s *scope) *clearing {
 	if !s.onChild() {
-		s.giveWay, s.cleared = func() {}, func() error { return nil }
-		return
+		return nil
 	}
-	removals := r.deleting.Load()
+	c := r.newClearing(ctx, s)
+	c.goroutines.Go(func() { c.cordonErr = r.cordonUnlessGone(ctx, s, c) })
+	c.goroutines.Go(func() { c.podErr = r.deletePods(ctx, s, c) })
+	return c
+}
+
+func (r *Reconciler) newClearing(ctx context.Context, s *scope) *clearing {
 	marking, endMarking := context.WithTimeout(ctx, markLimit)
-	headStart, endHeadStart := r.beginHeadStart(ctx)
-	if s.recorded || s.node(ctx).UsesVolumes() || !r.hostKillsPods(ctx, s) {
-		endHeadStart()
-	}
-	var group sync.WaitGroup
-	var cordonErr, podErr error
-	nodeDeleted := s.steps.NodeDeletedAt != nil
-	s.takesPods = !nodeDeleted && s.steps.CordonedAt == nil
-	if !nodeDeleted {
-		group.Go(func() {
-			if removals > 1 {
-				<-headStart.Done()
-				if s.deletedNode.Load() && s.node(ctx) == nil { // a finalizer can keep a deleted Node
-					s.steps.CordonedAt = cmp.Or(s.steps.CordonedAt, r.doneAt(s, true))
-					return
-				}
-			}
-			cordonErr = r.cordon(ctx, s)
-		})
-	}
-	group.Go(func() {
-		defer endMarking()
-		podErr = r.deletePods(ctx, s, nodeDeleted, func(marked <-chan struct{}) {
-			awaitEither(marked, marking.Done())
-			endMarking()
-			<-headStart.Done()
-		})
-	})
-	leaveBurst, burstOver := r.bursts.join(childcluster.Key(s.sm))
 	waitLeft := r.PodKillWait - r.Now().Sub(s.steps.ObservedAt.Time)
-	s.marked, s.clearingDeadline = marking.Done(), time.Now().Add(min(max(waitLeft, minClearingTimeout), podDeleteTimeout))
-	s.giveWay = func() {
-		leaveBurst()
-		awaitEither(burstOver, headStart.Done())
-	}
-	s.cleared = func() error {
-		leaveBurst()
-		endHeadStart()
-		group.Wait()
-		return failure.OfChild(errors.Join(cordonErr, podErr))
+	return &clearing{
+		concurrent:     r.deleting.Load() > 1,
+		nodeWasDeleted: s.steps.NodeDeletedAt != nil,
+		takesPods:      s.steps.NodeDeletedAt == nil && s.steps.CordonedAt == nil,
+		marking:        period{over: marking.Done(), end: endMarking},
+		headStart:      r.beginHeadStart(ctx, s),
+		burst:          r.bursts.join(childcluster.Key(s.sm)),
+		deadline:       time.Now().Add(min(max(waitLeft, minClearingTimeout), podDeleteTimeout)),
 	}
 }
 
-// waitForPodDeletes blocks until the requests of startClearing have ended, for at most
+// beginHeadStart returns the period during which the deletes of pods wait. The host kills the pods
+// once the Node or the Machine is deleted, and the pods' deletes would delay that. There is no head
+// start after the first reconcile, or if the kubelet has to end the pods.
+func (r *Reconciler) beginHeadStart(ctx context.Context, s *scope) period {
+	running, end := context.WithCancel(ctx)
+	headStart := period{over: running.Done(), end: end}
+	go r.limitHeadStart(headStart)
+	if s.recorded || s.node(ctx).UsesVolumes() || !r.hostKillsPods(ctx, s) {
+		headStart.end()
+	}
+	return headStart
+}
+
+// limitHeadStart ends the head start when its time is up. Removals that begin later extend it.
+// Otherwise the pods of the first machines of a burst would delay the Nodes of all others.
+func (r *Reconciler) limitHeadStart(headStart period) {
+	defer headStart.end()
+	for waited := time.Duration(0); waited < min(time.Duration(r.deleting.Load())*headStartDelay, headStartLimit); waited += headStartDelay {
+		select {
+		case <-headStart.over:
+			return
+		case <-time.After(headStartDelay):
+		}
+	}
+}
+
+// cordonUnlessGone cordons a Node that is not deleted. During concurrent removals, it first waits for
+// the end of the head start, because it needs no request once the Node is gone.
+func (r *Reconciler) cordonUnlessGone(ctx context.Context, s *scope, c *clearing) error {
+	if c.nodeWasDeleted {
+		return nil
+	}
+	if c.concurrent {
+		<-c.headStart.over
+		if c.nodeJustDeleted.Load() && s.node(ctx) == nil { // a finalizer can keep a deleted Node
+			s.steps.CordonedAt = cmp.Or(s.steps.CordonedAt, r.doneAt(s, true))
+			return nil
+		}
+	}
+	return r.cordon(ctx, s)
+}
+
+// letNodeGoFirst allows the Node's DELETE once the pods are marked, and then waits for the end of the
+// head start.
+func (c *clearing) letNodeGoFirst(marked <-chan struct{}) {
+	awaitEither(marked, c.marking.over)
+	c.marking.end()
+	<-c.headStart.over
+}
+
+// giveWay waits until the other removals in the child cluster have deleted their Nodes and Machines,
+// or until the head start is over.
+func (c *clearing) giveWay() {
+	if c == nil {
+		return
+	}
+	c.burst.end()
+	awaitEither(c.burst.over, c.headStart.over)
+}
+
+// wait ends the head start, and waits until the Node is cordoned and its pods are deleted. Several
+// goroutines may call it.
+func (c *clearing) wait() error {
+	if c == nil {
+		return nil
+	}
+	c.burst.end()
+	c.headStart.end()
+	c.goroutines.Wait()
+	return failure.OfChild(errors.Join(c.cordonErr, c.podErr))
+}
+
+// waitForPodDeletes blocks until the requests of the clearing have ended, for at most
 // podDeleteTimeout. It reports whether they have ended and the kubelet still needs time to kill the
 // pods.
 func (r *Reconciler) waitForPodDeletes(s *scope) bool {
@@ -101,10 +180,10 @@ func (r *Reconciler) waitForPodDeletes(s *scope) bool {
 		return false
 	}
 	answered := make(chan error, 1)
-	go func() { answered <- s.cleared() }()
+	go func() { answered <- s.clearing.wait() }()
 	select {
 	case <-answered: // removeUrgently returns the error
-	case <-time.After(time.Until(s.clearingDeadline)):
+	case <-time.After(time.Until(s.clearing.deadline)):
 		return false
 	}
 	limit := r.PodKillWait
@@ -112,24 +191,6 @@ func (r *Reconciler) waitForPodDeletes(s *scope) bool {
 		limit = min(limit, podDeleteTimeout)
 	}
 	return s.steps.PodsGoneAt == nil && r.within(s.steps.ObservedAt, limit)
-}
-
-// beginHeadStart returns a context that ends when the deletes of pods must no longer wait. Removals
-// that begin later extend it. Otherwise the pods of the first machines of a burst would delay the
-// Nodes of all others.
-func (r *Reconciler) beginHeadStart(ctx context.Context) (context.Context, context.CancelFunc) {
-	ctx, end := context.WithCancel(ctx)
-	go func() {
-		defer end()
-		for waited := time.Duration(0); waited < min(time.Duration(r.deleting.Load())*headStartDelay, headStartLimit); waited += headStartDelay {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(headStartDelay):
-			}
-		}
-	}()
-	return ctx, end
 }
 
 func awaitEither(a, b <-chan struct{}) {

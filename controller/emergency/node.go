@@ -66,13 +66,13 @@ func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 	if !s.onChild() || s.steps.NodeDeletedAt != nil {
 		return nil
 	}
-	<-s.marked
+	<-s.clearing.marking.over
 	gone := s.node(ctx) == nil
 	if err := s.child.DeleteNode(ctx, s.steps.NodeName, s.steps.NodeUID); err != nil {
 		return failure.OfChild(err)
 	}
 	s.steps.NodeDeletedAt = r.doneAt(s, gone)
-	s.deletedNode.Store(true)
+	s.clearing.nodeJustDeleted.Store(true)
 	return nil
 }
 

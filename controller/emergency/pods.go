@@ -16,21 +16,22 @@ const forceDelay = 10 * time.Second
 
 // deletePods deletes the Node's pods in parallel, including those bound to it since the last call.
 // Until the Node is deleted, the scheduler can bind further pods to it.
-func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool, beforeDeletes func(marked <-chan struct{})) error {
+func (r *Reconciler) deletePods(ctx context.Context, s *scope, c *clearing) error {
+	defer c.marking.end()
 	if s.steps.PodsGoneAt != nil {
 		return nil
 	}
 	if !r.within(s.steps.ObservedAt, forceDelay) && !s.node(ctx).UsesVolumes() {
-		return r.forcePods(ctx, s, !s.takesPods)
+		return r.forcePods(ctx, s, !c.takesPods)
 	}
-	all, err := s.listPods(ctx, nodeDeleted)
+	all, err := s.listPods(ctx, c.nodeWasDeleted)
 	if err != nil {
 		return err
 	}
 	var undeleted []metav1.PartialObjectMetadata
 	for _, pod := range all {
 		if !childcluster.PodDead(&pod) {
-			s.podsAlive++
+			c.podsAlive++
 			s.known.sawPods = true
 		}
 		if !drain.IsEnding(&pod) {
@@ -38,7 +39,7 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 		}
 	}
 	deletion := drain.PrepareDeletion(ctx, s.child, undeleted, drain.ShortGrace, s.disruption())
-	beforeDeletes(deletion.Marked)
+	c.letNodeGoFirst(deletion.Marked)
 	if err := deletion.Run(ctx); err != nil {
 		return err
 	}
@@ -46,7 +47,7 @@ func (r *Reconciler) deletePods(ctx context.Context, s *scope, nodeDeleted bool,
 	if s.steps.PodsDeletedAt == nil {
 		s.steps.PodsDeletedAt = r.doneAt(s, len(undeleted) == 0)
 	}
-	if s.podsAlive == 0 && nodeDeleted {
+	if c.podsAlive == 0 && c.nodeWasDeleted {
 		s.steps.PodsGoneAt = r.doneAt(s, !s.known.sawPods)
 	}
 	return nil

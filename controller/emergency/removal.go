@@ -58,12 +58,12 @@ func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duratio
 		r.deleting.Add(1)
 		defer r.deleting.Add(-1)
 	}
-	r.startClearing(ctx, s)
+	s.clearing = r.startClearing(ctx, s)
 	wait, err := r.deleteNodeAndMachine(ctx, s)
 	if wait == 0 && err == nil {
-		s.giveWay()
+		s.clearing.giveWay()
 	}
-	return wait, errors.Join(err, s.cleared())
+	return wait, errors.Join(err, s.clearing.wait())
 }
 
 // deleteNodeAndMachine stores the removal record, and then deletes both objects. In special cases it

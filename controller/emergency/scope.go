@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -34,22 +33,8 @@ type scope struct {
 	childErr error
 	// known is the state that is kept between reconciles.
 	known *remembered
-	// marked is closed when the pods have the condition DisruptionTarget, or markLimit is over.
-	marked <-chan struct{}
-	// giveWay waits until the other removals in the child cluster have deleted their Nodes and
-	// Machines, or until the deletes of this Node's pods must no longer wait.
-	giveWay func()
-	// cleared waits until the Node is cordoned and its pods are deleted. After it has returned,
-	// podsAlive is the number of pods whose containers may still run.
-	cleared   func() error
-	podsAlive int
-	// takesPods reports whether the Node was neither cordoned nor deleted when the clearing began.
-	takesPods bool
-	// clearingDeadline is when the deletes of Node and Machine stop waiting for cleared.
-	clearingDeadline time.Time
-	// deletedNode tells a postponed cordon that this reconcile has deleted the Node. The informer
-	// cache alone cannot, because it also lacks a Node that has just registered.
-	deletedNode atomic.Bool
+	// clearing is set by removeUrgently; nil unless onChild is true.
+	clearing *clearing
 }
 
 // scope prepares the reconcile of one ScheduledMachine. If the cache does not have this package's
