@@ -46,3 +46,14 @@ func TestDeletePods_SparesAReplacementOnAnotherNode(t *testing.T) {
 	require.Equal(t, replacement.UID, pods.Items[0].UID)
 	require.Nil(t, pods.Items[0].DeletionTimestamp)
 }
+
+func TestDeletePods_ReplacesTheReasonOfAnEarlierEviction(t *testing.T) {
+	pod := replacement("job", ownedBy("Job", true), inPhase(corev1.PodRunning))
+	pod.UID, pod.Finalizers = "job", []string{"batch.kubernetes.io/job-tracking"}
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, Reason: "EvictionByEvictionAPI"}}
+	api := apiserver.With(pod)
+
+	require.NoError(t, DeletePods(t.Context(), connect(t, api), []metav1.PartialObjectMetadata{{ObjectMeta: pod.ObjectMeta}}, NoGrace, Reclaimed))
+	require.NoError(t, api.Get(t.Context(), client.ObjectKeyFromObject(pod), pod))
+	require.EqualValues(t, Reclaimed, pod.Status.Conditions[0].Reason)
+}
