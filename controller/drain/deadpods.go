@@ -10,7 +10,8 @@ import (
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
-// deadPodsTimeout limits DeleteDeadPods. It is short, because the machine's next join waits for it.
+// deadPodsTimeout limits DeleteDeadPods and MarkNotReady. It is short, because the machine's next join
+// and the events of a removal wait for them.
 const deadPodsTimeout = 3 * time.Second
 
 // DeleteDeadPods deletes the unfinished pods of a Node that no longer exists, including mirror pods

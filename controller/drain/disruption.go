@@ -99,11 +99,16 @@ func (d Disruption) patch(ctx context.Context, c client.Client, pod *metav1.Part
 			delete(status, "conditions")
 		}
 	}
+	return patchStatus(ctx, c, target, metadata, status)
+}
+
+// patchStatus merges status into that of a pod. The fields in metadata are preconditions.
+func patchStatus(ctx context.Context, c client.Client, pod *corev1.Pod, metadata, status map[string]any) error {
 	patch, err := json.Marshal(map[string]any{"metadata": metadata, "status": status})
 	if err != nil {
 		return err
 	}
-	return c.Status().Patch(ctx, target, client.RawPatch(types.StrategicMergePatchType, patch))
+	return c.Status().Patch(ctx, pod, client.RawPatch(types.StrategicMergePatchType, patch))
 }
 
 func isDisruption(c corev1.PodCondition) bool {

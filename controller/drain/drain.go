@@ -3,7 +3,8 @@
 // returns the remaining pods.
 //
 // It also ends pods without a drain: DeletePods for emergencies, TakeOutOfService for Nodes whose
-// kubelet has stopped reporting, and DeleteDeadPods for Nodes that no longer exist.
+// kubelet has stopped reporting, and DeleteDeadPods for Nodes that no longer exist. MarkNotReady
+// takes the pods of a deleted Node out of their Services while its host is still being cleaned.
 //
 // The caller decides when a Node is drained and for how long.
 package drain

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/version"
+	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -143,6 +144,21 @@ func (r *Reconciler) hostKillsPods(ctx context.Context, s *scope) bool {
 	machine, _ := r.recordedMachine(ctx, s)
 	cluster, _ := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
 	return machine != nil && k0smotron.CleanUpKillsPods(machine) && !capi.HasDeletionHook(machine) && cluster != nil && !capi.Paused(cluster)
+}
+
+// markPodsNotReady takes the pods that end with the Node, such as those of DaemonSets, out of their
+// Services. It tries once. An error is only logged, because these pods are deleted after the Machine.
+func markPodsNotReady(ctx context.Context, s *scope) (time.Duration, error) {
+	deleted := s.steps.NodeDeletedAt != nil && s.steps.MachineDeletedAt != nil
+	if !deleted || !s.onChild() || s.known.triedNotReady {
+		return 0, nil
+	}
+	s.known.triedNotReady = true
+	node := &childcluster.Node{Name: s.steps.NodeName, UID: s.steps.NodeUID}
+	if err := drain.MarkNotReady(ctx, s.child, node, s.disruption()); err != nil {
+		ctrl.LoggerFrom(ctx).Info("Marking the pods of a deleted Node as not Ready failed", "node", node.Name, "reason", err.Error())
+	}
+	return 0, nil
 }
 
 // awaitEvents is complete when the events of the removal are stored.

@@ -2,7 +2,8 @@
 // it now or because spec.killSwitch is true.
 //
 //	Node cordoned, pods marked ─┐ (in parallel)
-//	status.reclaim stored ──────┴→ Node, Machine and pods deleted → event → Machine gone → final status
+//	status.reclaim stored ──────┴→ Node, Machine and pods deleted → remaining pods not Ready
+//	                             → event → Machine gone → final status
 //
 // The guard on the host kills the pods when the Node is gone. k0smotron's clean-up does that for
 // the kill switch, and on hosts with an earlier agent or guard, or with the shell tool.

@@ -45,7 +45,7 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 		return ctrl.Result{RequeueAfter: followUpDelay, Priority: new(followUpPriority)}, nil
 	}
 	r.copyHold(ctx, s)
-	if wait, err := await(ctx, s, r.awaitEvents, r.awaitPods, r.awaitMachine); wait > 0 || err != nil {
+	if wait, err := await(ctx, s, markPodsNotReady, r.awaitEvents, r.awaitPods, r.awaitMachine); wait > 0 || err != nil {
 		return ctrl.Result{RequeueAfter: wait}, err
 	}
 	return ctrl.Result{}, r.storeResult(ctx, s)

@@ -1,0 +1,57 @@
+package emergency
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// runStaticPod adds a Ready pod that a removal does not delete.
+func (f *fixture) runStaticPod() (ready func() bool) {
+	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "ws-1"}, ObjectMeta: metav1.ObjectMeta{
+		Namespace: "default", Name: "static", Annotations: map[string]string{corev1.MirrorPodAnnotationKey: "hash"},
+	}}
+	require.NoError(f.t, f.child.Create(f.t.Context(), pod))
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
+	require.NoError(f.t, f.child.Status().Update(f.t.Context(), pod))
+	return func() bool {
+		require.NoError(f.t, f.child.Get(f.t.Context(), client.ObjectKeyFromObject(pod), pod))
+		return pod.Status.Conditions[0].Status == corev1.ConditionTrue
+	}
+}
+
+func TestNotReady_YieldsToTheDeletesOfOtherMachines(t *testing.T) {
+	f := newFixture(t, withFinalizer)
+	r, ready := f.reconciler(), f.runStaticPod()
+	f.reconcile(r)
+	r.deleting.Add(1)
+	f.reconcile(r)
+	require.True(t, ready())
+	r.deleting.Add(-1)
+	f.reconcile(r)
+	require.False(t, ready())
+}
+
+func TestNotReady_WaitsForTheDeletionOfTheMachine(t *testing.T) {
+	f := newFixture(t, (*fixture).ownCleanUp, func(f *fixture) { f.podFinalizers = []string{"example.org/keep"} })
+	r, ready := f.reconciler(), f.runStaticPod()
+	f.reconcile(r)
+	f.reconcile(r)
+	require.False(t, exists(t, f.child, f.node))
+	require.True(t, exists(t, f.management, f.machine))
+	require.True(t, ready())
+	require.NoError(t, f.reconcileUntilStable(r))
+	require.False(t, ready())
+}
+
+func TestNotReady_IsSetAfterARestart(t *testing.T) {
+	f := newFixture(t, withFinalizer)
+	ready := f.runStaticPod()
+	f.reconcile(f.reconciler())
+	require.True(t, ready())
+	f.reconcile(f.reconciler())
+	require.False(t, ready())
+}
