@@ -73,6 +73,14 @@ func nodeTaintsToRegister(sm *v1alpha1.ScheduledMachine, args string) string {
 	return strings.Join(texts, ",")
 }
 
+// Patterns for the parts of args that the shell computes.
+const (
+	parenthesized = `\$\((\([^)]*\)|[^)])*\)` // $(…), with one level of inner parentheses
+	backquoted    = "`[^`]*`"
+	braced        = `\$\{[^}]*\}`
+	substitution  = parenthesized + `|` + backquoted + `|` + braced
+)
+
 // hasTaint reports whether args has a taint with the same key and effect. k0smotron passes args to a
 // shell, so the taint may be quoted and its value computed. It searches args with and without
 // their quotes, because a quote can be all that separates the key from the text before it.
@@ -80,14 +88,16 @@ func nodeTaintsToRegister(sm *v1alpha1.ScheduledMachine, args string) string {
 // The key gpu does not match the value in dedicated=gpu, however that is quoted.
 func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
 	const (
-		literal    = "[^\\s:,`]"
-		command    = `\$\((\([^)]*\)|[^)])*\)` // $(…), with one level of inner parentheses
-		backquoted = "`[^`]*`"
-		parameter  = `\$\{[^}]*\}`
-		value      = `(` + literal + `|` + command + `|` + backquoted + `|` + parameter + `)*`
+		literal = "[^\\s:,`]"
+		value   = `(` + literal + `|` + substitution + `)*`
+
+		// A word before "=" is a variable if only other assignments precede it in its command.
+		operator = `[{(;&|\n]|\)\s|` + "\\B`"
+		keyword  = `\b(if|then|else|do|export|local|readonly)\s`
+		variable = `(` + operator + `|` + keyword + `)\s*(\w+=\S*\s+)*\w+`
 
 		// What can precede a key in args as they are written.
-		assignment = `(taints|[{(]\w+|[^\w"'])=["']*` // to the flag or to a variable, but not to another key
+		assignment = `(taints|` + variable + `|[^\w"'])=["']*` // to the flag or to a variable, but not to another key
 		quote      = `[^="']["']+`
 		separator  = `[^\w./="'-]`
 	)
