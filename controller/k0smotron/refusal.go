@@ -90,6 +90,10 @@ func refusals() map[JoinRefusalReason]refusal {
 	}
 }
 
+// UnknownCauseWords are in the message of the condition WakeSuspended if UnknownCause has caused it. The
+// controller and the kubectl plugin search stored messages for them, so they must not change.
+const UnknownCauseWords = "an unknown cause"
+
 // JoinRefusal returns why a host refused to join, from the failure message of its RemoteMachine.
 // refused is false for any other failure. A user's command that exits with the same status counts
 // as a refusal. So does a condition without an exit status, because it may hide the owner's refusal.
@@ -110,6 +114,15 @@ func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool)
 		}
 	}
 	return "", false
+}
+
+// RulesOutKeep reports whether a join has failed for a known cause other than KeptByOwner. A host that
+// has stopped answering shows no cause.
+func RulesOutKeep(failureMessage string) bool {
+	if reason, refused := JoinRefusal(failureMessage); refused {
+		return reason != KeptByOwner && reason != UnknownCause
+	}
+	return FailedPast(failureMessage, KeptByOwner.Message())
 }
 
 // FailedPast reports whether a failed join has passed the check that caused an earlier refusal.

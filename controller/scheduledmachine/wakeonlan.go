@@ -70,7 +70,9 @@ func wakeFacts(s *scope) waking.Facts {
 		Answers: s.host.Answers || s.kubeletReports(), Silent: s.host.Waiting != "" && !s.kubeletReports(),
 	}
 	if suspension := s.sm.Status.WakeSuspension(); suspension != "" {
-		f.Resumed = s.sm.Annotations[v1alpha1.ReleaseAnnotation] == suspension
+		wasUnknown := strings.Contains(s.condition(v1alpha1.ConditionWakeSuspended).message, k0smotron.UnknownCauseWords)
+		unfounded := wasUnknown && k0smotron.RulesOutKeep(s.joinFailure())
+		f.Resumed = unfounded || s.sm.Annotations[v1alpha1.ReleaseAnnotation] == suspension
 	}
 	if s.machine != nil {
 		provisioned, _ := capi.InfrastructureReady(s.machine)
@@ -150,17 +152,19 @@ func setWakeRecord(s *scope, record waking.Record) {
 }
 
 // wakeSuspendedMessage names the refusal that suspends the waking. The condition outlasts the Machine,
-// so it keeps its message while there is no such refusal.
+// so it keeps its message while there is no such refusal. An unknown cause does not replace the owner's
+// opt-out, because a later refusal could then end the suspension.
 func wakeSuspendedMessage(s *scope) string {
+	earlier := s.condition(v1alpha1.ConditionWakeSuspended).message
 	resume := fmt.Sprintf("kubectl fivespot return %s -n %s", s.sm.Name, s.sm.Namespace)
 	switch reason, _ := k0smotron.JoinRefusal(s.joinFailure()); reason {
 	case k0smotron.KeptByOwner:
 		return "The host is not woken: it refused to join because /etc/5spot/keep exists. When its owner has deleted that file: " + resume
 	case k0smotron.UnknownCause:
-		return "The host is not woken: its join has failed for an unknown cause, which may be its owner's opt-out. " +
-			"On the host, see: sudo journalctl -t 5spot-join. When its owner agrees: " + resume
+		return cmp.Or(earlier, "The host is not woken: its join has failed for "+k0smotron.UnknownCauseWords+", which may be its owner's opt-out. "+
+			"On the host, see: sudo journalctl -t 5spot-join. When its owner agrees: "+resume)
 	default:
-		return s.condition(v1alpha1.ConditionWakeSuspended).message
+		return earlier
 	}
 }
 

@@ -49,7 +49,8 @@ type Facts struct {
 	Refusal Refusal
 	// Joined reports whether the host has accepted the join of its present Machine.
 	Joined bool
-	// Resumed reports whether a user has ended the refusal that has Record.Kept.
+	// Resumed reports whether a user has ended the refusal that has Record.Kept, or its unknown cause has
+	// turned out not to be /etc/5spot/keep.
 	Resumed bool
 	// HeldElsewhere reports whether another ScheduledMachine keeps the host for its owner.
 	HeldElsewhere bool

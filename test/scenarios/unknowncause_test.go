@@ -87,3 +87,53 @@ func TestUnknownCause_IsNotAssumedBetweenTheTwoWritesOfAFailure(t *testing.T) {
 		d.awaitCondition("Ready=False/HostRefuses", "killIfCommands")
 	})
 }
+
+// loseFailureMessage shows the controller a failed join whose failureMessage is overdue.
+func (d hostFixture) loseFailureMessage() {
+	d.await("the RemoteMachine exists", func() bool { return d.RemoteMachine() != nil && d.Machine() != nil })
+	d.setRemoteStatus(`"deprecated":null,"conditions":[{"type":"BootstrapExecSucceeded","status":"False","reason":"InternalError",` +
+		`"message":"See the log","lastTransitionTime":"` + time.Now().Add(-time.Minute).UTC().Format(time.RFC3339) + `"}]`)
+	d.annotate(d.SM(), "example.org/reconcile", `"now"`)
+	d.awaitCondition("Ready=False/HostRefuses", "unknown cause")
+	d.awaitCondition("WakeSuspended=True/KeptByOwner", "")
+}
+
+func TestUnknownCause_SuspendsWakingUntilAnotherCauseThanKeepIsKnown(t *testing.T) {
+	for name, tt := range map[string]struct {
+		status      int
+		staysOn     time.Duration
+		suspendedBy string
+	}{
+		"a listed program":         {hostscripts.StatusProgramRuns, 5 * time.Minute, ""},
+		"a failed command":         {1, 5 * time.Minute, ""},
+		"keep":                     {hostscripts.StatusKept, 5 * time.Minute, reclaim.KeepPath},
+		"a check that was killed":  {143, 5 * time.Minute, "an unknown cause"},
+		"the host stops answering": {hostscripts.StatusKept, 0, "an unknown cause"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDesk(t, func(t *testing.T, d hostFixture) {
+				d.Refusal = tt.status
+				d.w.Add(d.Name, sim.WakeOnLAN)
+				d.loseFailureMessage()
+				d.w.Pass(tt.staysOn)
+				d.PowerOff()
+				d.w.Pass(20 * time.Minute)
+				require.Equal(t, tt.suspendedBy, check.WakeSuspensionCause(d.SM()))
+				require.Equal(t, tt.suspendedBy == "", len(d.Packets()) > 0)
+			})
+		})
+	}
+}
+
+func TestUnknownCause_DoesNotEndASuspensionForKeep(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.Refusal = hostscripts.StatusKept
+		d.w.Add(d.Name, sim.WakeOnLAN)
+		d.w.Pass(10 * time.Minute)
+		d.loseFailureMessage()
+		d.Refusal = hostscripts.StatusProgramRuns
+		d.w.Pass(10 * time.Minute)
+		d.awaitCondition("Ready=False/HostRefuses", "killIfCommands")
+		require.Equal(t, reclaim.KeepPath, check.WakeSuspensionCause(d.SM()))
+	})
+}

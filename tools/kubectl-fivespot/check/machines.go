@@ -162,23 +162,20 @@ func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 	return ok("SSH answers")
 }
 
-// unknownCause is what the condition WakeSuspended says if k0smotron does not report why a join has failed.
-const unknownCause = "an unknown cause"
-
 // WakeSuspensionCause returns what has caused the condition WakeSuspended, or "" without that condition.
 func WakeSuspensionCause(sm *v1alpha1.ScheduledMachine) string {
 	switch c := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionWakeSuspended); {
 	case c == nil || c.Status != metav1.ConditionTrue:
 		return ""
-	case strings.Contains(c.Message, unknownCause):
-		return unknownCause
+	case strings.Contains(c.Message, k0smotron.UnknownCauseWords):
+		return k0smotron.UnknownCauseWords
 	}
 	return reclaim.KeepPath
 }
 
 func waking(sm *machine) []Finding {
 	switch WakeSuspensionCause(sm) {
-	case unknownCause:
+	case k0smotron.UnknownCauseWords:
 		return warning("Wake-on-LAN is suspended: the join has failed for an unknown cause, which may be the owner's opt-out",
 			explained(v1alpha1.ConditionWakeSuspended))
 	case reclaim.KeepPath:

@@ -42,6 +42,11 @@ func TestWaking_NamesTheFileThatEndedIt(t *testing.T) {
 	require.Empty(t, (&Checker{}).host(t.Context(), &sm), "switching the host on is not the next step")
 }
 
+func TestWaking_DoesNotBlameTheFileForAnUnknownCause(t *testing.T) {
+	sm := fromYAML[machine](t, "status: {conditions: [{type: WakeSuspended, status: 'True', message: its join has failed for an unknown cause}]}")
+	require.Regexp(t, "warning Wake-on-LAN is suspended.*unknown cause.*#wakesuspended", fmt.Sprint(waking(&sm)))
+}
+
 func TestAgent_IsAnErrorBetweenTwoMachines(t *testing.T) {
 	for reason, want := range map[string]string{"BackingOff": "error being replaced", "Retrying": "ok none needed"} {
 		sm := fromYAML[machine](t, "spec: {killIfCommands: [idea]}, status: {replacement: {reason: AgentNotArmed}, conditions: [{type: Replacement, reason: "+reason+"}]}")
