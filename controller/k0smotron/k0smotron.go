@@ -3,8 +3,6 @@
 package k0smotron
 
 import (
-	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -53,15 +51,6 @@ func NeedsSystemHostname(sm *v1alpha1.ScheduledMachine) bool {
 	// k0s converts the name to lower case, and uses the host's name if the value is empty.
 	renames := strings.Contains(flags, override) && !strings.EqualFold(option(flags, override, ".*"), sm.Name)
 	return renames && isKind(sm.Spec.BootstrapSpec, workerConfigKind) && !UsesSystemHostname(sm)
-}
-
-// SetsRoleLabel reports whether args has a node-role.kubernetes.io label, in --labels or in the kubelet's
-// --node-labels. The kubelet exits if it gets such a label.
-func SetsRoleLabel(sm *v1alpha1.ScheduledMachine) bool {
-	const otherLabels = `((\$\([^)]*\)|\S)*, *)?`
-	role := regexp.MustCompile(`--(node-)?labels[= ]+` + otherLabels + `node-role\.kubernetes\.io/`)
-	args, _ := listOf(specOf(sm.Spec.BootstrapSpec), "args")
-	return isKind(sm.Spec.BootstrapSpec, workerConfigKind) && role.MatchString(withoutQuotes(fmt.Sprint(args)))
 }
 
 // KeepsHostname reports whether a Machine was created with useSystemHostname. Machines of earlier

@@ -19,11 +19,7 @@ func mistakes(sm *machine) (found []Finding) {
 		found = append(found, warning("--register-with-taints replaces the controller's taints, so pods can land before the Node is tainted",
 			"use --taints in spec.bootstrapSpec.spec.args instead")...)
 	}
-	if k0smotron.SetsRoleLabel(sm) {
-		found = append(found, warning("the kubelet does not start with a node-role.kubernetes.io label, so the Node will not register",
-			"move it from spec.bootstrapSpec.spec.args to spec.machineTemplate.labels")...)
-	}
-	return found
+	return append(found, rejectedLabels(sm)...)
 }
 
 // isStartUpTaint reports whether a taint is known to be removed by a component once that is ready on the
