@@ -16,8 +16,13 @@ func TestReadme_ShowsOneRunOfTheDemo(t *testing.T) {
 }
 
 func TestReadme_NamesEachPart(t *testing.T) {
-	opening, _, _ := strings.Cut(readWhole(t, "../README.md"), "\n## ")
-	for _, name := range []string{"make demo", "make test", "reclaim-on-match.sh", "bats", "5spot-reclaim-agent", "Deployment"} {
-		assert.Contains(t, opening, name)
+	readme := readWhole(t, "../README.md")
+	opening, _, _ := strings.Cut(readme, "\n## ")
+	assert.Contains(t, opening, "make demo")
+	assert.Contains(t, opening, "make test")
+	parts := submatches(`(?s)\n## The four parts\n(.*?)\n## `, readme)
+	require.Len(t, parts, 1)
+	for _, name := range []string{"reclaim-on-match.sh", "bats", "5spot-reclaim-agent", "Deployment"} {
+		assert.Contains(t, parts[0], name)
 	}
 }
