@@ -17,7 +17,7 @@ func KubeletLabels(sm *v1alpha1.ScheduledMachine) map[string]string {
 		return nil
 	}
 	args, _ := listOf(specOf(sm.Spec.BootstrapSpec), "args")
-	words := shellWords(fmt.Sprintln(args...))
+	words := shellWords(withPlaceholders(fmt.Sprintln(args...)))
 	// k0s adds up all --labels, but the last --node-labels in the kubelet's flags replaces them.
 	list := strings.Join(valuesOf("--labels", words), ",")
 	for _, flag := range regexp.MustCompile(`--node-labels[= ](\S*)`).FindAllStringSubmatch(strings.Join(words, " "), -1) {
@@ -32,15 +32,29 @@ func KubeletLabels(sm *v1alpha1.ScheduledMachine) map[string]string {
 	return labels
 }
 
-// shellWords splits a command line, removes its quotes, and puts Computed in place of what the shell,
-// cloud-init or systemd would replace.
+// withPlaceholders puts Computed in place of what the shell, cloud-init or systemd would replace. A
+// command that prints a whole flag for labels stays, because those labels are literal.
+func withPlaceholders(line string) string {
+	const (
+		nested    = `\$\(([^()]|\(([^()]|\([^()]*\))*\))*\)` // $(…), with two levels of inner parentheses
+		template  = `\{\{.*?\}\}`
+		specifier = `%\w`
+	)
+	computed := regexp.MustCompile(nested + `|` + substitution + `|` + template + `|` + specifier)
+	return computed.ReplaceAllStringFunc(line, func(part string) string {
+		if strings.Contains(part, "-labels=") {
+			return withPlaceholders(strings.TrimPrefix(part[1:len(part)-1], "("))
+		}
+		return Computed
+	})
+}
+
+// shellWords splits a command line, and removes its quotes and backslashes.
 func shellWords(line string) []string {
-	const template, specifier, escape = `\{\{.*?\}\}`, `%\w`, `\\.`
-	computed := regexp.MustCompile(strings.Join([]string{substitution, template, specifier, escape}, "|"))
-	word := regexp.MustCompile(`("[^"]*"|'[^']*'|[^\s;&|<>])+`)
-	words := word.FindAllString(computed.ReplaceAllLiteralString(line, Computed), -1)
+	word := regexp.MustCompile(`(\\.|"[^"]*"|'[^']*'|[^\s;&|<>])+`)
+	words := word.FindAllString(strings.ReplaceAll(line, "\\\n", ""), -1)
 	for i := range words {
-		words[i] = withoutQuotes(words[i])
+		words[i] = strings.NewReplacer(`\\`, `\`, `\`, "").Replace(withoutQuotes(words[i]))
 	}
 	return words
 }

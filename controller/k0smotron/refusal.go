@@ -116,9 +116,9 @@ func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool)
 	return "", false
 }
 
-// RulesOutKeep reports whether a join has failed for a known cause other than KeptByOwner. A host that
+// CauseIsNotKeep reports whether a join has failed for a known cause other than KeptByOwner. A host that
 // has stopped answering shows no cause.
-func RulesOutKeep(failureMessage string) bool {
+func CauseIsNotKeep(failureMessage string) bool {
 	if reason, refused := JoinRefusal(failureMessage); refused {
 		return reason != KeptByOwner && reason != UnknownCause
 	}

@@ -91,20 +91,25 @@ func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
 		literal = "[^\\s:,`]"
 		value   = `(` + literal + `|` + substitution + `)*`
 
-		// A word before "=" is a variable if only other assignments precede it in its command.
-		operator = `[{(;&|\n]|\)\s|` + "\\B`"
-		keyword  = `\b(if|then|else|do|export|local|readonly)\s`
-		variable = `(` + operator + `|` + keyword + `)\s*(\w+=\S*\s+)*\w+`
-
 		// What can precede a key in args as they are written.
-		assignment = `(taints|` + variable + `|[^\w"'])=["']*` // to the flag or to a variable, but not to another key
-		quote      = `[^="']["']+`
-		separator  = `[^\w./="'-]`
+		quote     = `[^="']["']+`
+		separator = `[^\w./="'-]`
 	)
+	assignment := `(taints|` + variablesOf(args) + `|[^\w"'])=["']*` // to the flag or to a variable, but not to another key
 	pattern := regexp.QuoteMeta(taint.Key) + `(=` + value + `)?:` + regexp.QuoteMeta(string(taint.Effect))
 	asWritten := regexp.MustCompile(`(` + assignment + `|` + quote + `|` + separator + `)` + pattern)
 	unquoted := regexp.MustCompile(`(taints=|[^\w./=-])` + pattern)
 	return asWritten.MatchString(args) || unquoted.MatchString(withoutQuotes(args))
+}
+
+// variablesOf returns a pattern for the words that name a shell variable when "=" follows: those that
+// begin a command, are exported, or are expanded somewhere in args.
+func variablesOf(args string) string {
+	patterns := []string{`([{(;&]|\bexport\s)\s*\w+`}
+	for _, expansion := range regexp.MustCompile(`\$\{?(\w+)`).FindAllStringSubmatch(args, -1) {
+		patterns = append(patterns, `[^\w./=,-]`+expansion[1])
+	}
+	return strings.Join(patterns, "|")
 }
 
 // RegisteredTaints returns those of spec.nodeTaints with which the Node of a Machine registers.

@@ -71,7 +71,7 @@ func wakeFacts(s *scope) waking.Facts {
 	}
 	if suspension := s.sm.Status.WakeSuspension(); suspension != "" {
 		wasUnknown := strings.Contains(s.condition(v1alpha1.ConditionWakeSuspended).message, k0smotron.UnknownCauseWords)
-		unfounded := wasUnknown && k0smotron.RulesOutKeep(s.joinFailure())
+		unfounded := wasUnknown && k0smotron.CauseIsNotKeep(s.joinFailure())
 		f.Resumed = unfounded || s.sm.Annotations[v1alpha1.ReleaseAnnotation] == suspension
 	}
 	if s.machine != nil {

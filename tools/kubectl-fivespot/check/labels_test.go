@@ -17,6 +17,7 @@ func TestLabels_GetARemedyThatWorks(t *testing.T) {
 	for remedy, lists := range map[string][]string{
 		"spec.machineTemplate.labels": {
 			"node-restriction.kubernetes.io/pool=a", "example.org.node-restriction.kubernetes.io/pool=a", "node-role.kubernetes.io/$(hostname -s)=",
+			"a=b $(test -e /dev/nvidia0 && echo --labels=node-role.kubernetes.io/gpu=)",
 		},
 		"your own prefix": {
 			"kubernetes.io/role=desk", "k8s.io/desk", "app.kubernetes.io/name=`hostname -s`", "topology.kubernetes.io/rack=4",
@@ -24,7 +25,7 @@ func TestLabels_GetARemedyThatWorks(t *testing.T) {
 		},
 		"correct it": {
 			`room="4 b"`, "owner=a@example.org", "Example.org/a=b", "a=kubernetes.io/role", "=b", "a=" + strings.Repeat("b", 64),
-			"node-role.kubernetes.io/=",
+			"node-role.kubernetes.io/=", `room=4\ b`,
 		},
 	} {
 		for _, list := range lists {
@@ -45,6 +46,8 @@ func TestLabels_ThatTheKubeletMayAcceptCauseNoWarning(t *testing.T) {
 		`"--labels=a=b" "--debug" --labels= --labels c=d;`,
 		`--kubelet-extra-args="--node-labels=a=b --max-pods=50"`,
 		"--labels=kubernetes.io/role=replaced --kubelet-extra-args=--node-labels=a=b",
+		"--labels=a=b,\\\nc=d",
+		`--labels="a=$(awk '{printf("%d", int($2))}' /a | cut -d, -f1)"`,
 		"--labels=a=@replaced --labels=a=b",
 	} {
 		require.Empty(t, labelFindings(t, args), args)
