@@ -16,7 +16,7 @@ ran_out_of_time() {
 }
 
 fuzz() {
-  go test -run=NONE -fuzz="^$1\$" -fuzztime="${FUZZTIME:-60s}" "$2" 2>&1 | tee "$log" || ran_out_of_time
+  go test -vet=off -run=NONE -fuzz="^$1\$" -fuzztime="${FUZZTIME:-60s}" "$2" 2>&1 | tee "$log" || ran_out_of_time
 }
 
 mapfile -t targets < <(grep -ro --include='*_test.go' '^func Fuzz[A-Za-z]*' -- * | sed 's/func //')

@@ -42,7 +42,7 @@ vulndb=golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-tool() { go tool -modfile=tools/release/go.mod "$@"; }
+tool() { hack/quick.sh go tool -modfile=tools/release/go.mod "$@"; }
 date=$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)
 
 # archive ARCHITECTURE creates an archive for hosts that the DaemonSet does not manage.
@@ -114,7 +114,8 @@ sign() {
     --bundle "$out/SHA256SUMS.sigstore.json" "$out/SHA256SUMS" >"$work/sign.log" 2>&1 || die "not signed: $(tail -n 1 "$work/sign.log")"
 }
 
-build() { GOTOOLCHAIN=$toolchain make --silent --no-print-directory VERSION="$version" REGISTRY="$registry" "$@"; }
+# GOGC speeds up the compiler, and does not change its output.
+build() { GOGC=400 GOTOOLCHAIN=$toolchain make --silent --no-print-directory VERSION="$version" REGISTRY="$registry" "$@"; }
 
 # assemble ARCHITECTURES PLATFORM… builds in $bin, and writes a release to $out. The architectures are
 # those of the images, and the platforms those of the plugin, such as linux-amd64.
