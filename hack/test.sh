@@ -105,13 +105,13 @@ run_slow() {
   SLOW_TESTS=1 run testname -p=2 -run="^($(cut -f 2 <<<"$tests" | paste -sd '|'))\$" "${packages[@]}"
 }
 
-# The reason of a slow test decides when it runs. Tests in QEMU run alone, because an emulated host
-# otherwise gets too little CPU time to join. Tests with systemd mostly wait, so they run beside the rest.
+# The reason of a slow test decides when it runs. Tests with systemd follow those in QEMU, because
+# beside them an emulated host gets too little CPU time to join. The rest mostly wait, and run beside both.
 slow() {
   echo "Compiling and running the slow tests. Each prints a line when it ends."
   list_slow "${@:-./...}" >"$work/slow"
-  awk -F '\t' '$3 ~ /QEMU/' "$work/slow" | run_slow
   awk -F '\t' '$3 !~ /QEMU|systemd/' "$work/slow" | run_slow &
+  awk -F '\t' '$3 ~ /QEMU/' "$work/slow" | run_slow
   awk -F '\t' '$3 !~ /QEMU/ && $3 ~ /systemd/' "$work/slow" | run_slow
   await $!
 }
