@@ -116,12 +116,9 @@ func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool)
 	return "", false
 }
 
-// CauseIsNotKeep reports whether a join has failed for a known cause other than KeptByOwner. A host that
-// has stopped answering shows no cause.
+// CauseIsNotKeep reports whether a failed join is known to have passed the test for /etc/5spot/keep. An
+// earlier failure, such as that of an upload, may hide the owner's opt-out.
 func CauseIsNotKeep(failureMessage string) bool {
-	if reason, refused := JoinRefusal(failureMessage); refused {
-		return reason != KeptByOwner && reason != UnknownCause
-	}
 	return FailedPast(failureMessage, KeptByOwner.Message())
 }
 

@@ -107,6 +107,8 @@ func TestUnknownCause_SuspendsWakingUntilAnotherCauseThanKeepIsKnown(t *testing.
 		"a listed program":         {hostscripts.StatusProgramRuns, 5 * time.Minute, ""},
 		"a failed command":         {1, 5 * time.Minute, ""},
 		"keep":                     {hostscripts.StatusKept, 5 * time.Minute, reclaim.KeepPath},
+		"a missing program":        {hostscripts.StatusToolMissing, 5 * time.Minute, "an unknown cause"},
+		"a failed reset":           {hostscripts.StatusResetFailed, 5 * time.Minute, "an unknown cause"},
 		"a check that was killed":  {143, 5 * time.Minute, "an unknown cause"},
 		"the host stops answering": {hostscripts.StatusKept, 0, "an unknown cause"},
 	} {
@@ -123,6 +125,19 @@ func TestUnknownCause_SuspendsWakingUntilAnotherCauseThanKeepIsKnown(t *testing.
 			})
 		})
 	}
+}
+
+func TestUnknownCause_StillSuspendsWakingAfterAFailedUpload(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.Break(sim.KeepFile)
+		d.Break(sim.NoSudo) // the script that tests for the file does not reach the host
+		d.w.Add(d.Name, sim.WakeOnLAN)
+		d.loseFailureMessage()
+		d.w.Pass(5 * time.Minute)
+		d.PowerOff()
+		d.w.Pass(20 * time.Minute)
+		require.Empty(t, d.Packets())
+	})
 }
 
 func TestUnknownCause_DoesNotEndASuspensionForKeep(t *testing.T) {
