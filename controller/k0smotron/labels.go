@@ -32,8 +32,22 @@ func KubeletLabels(sm *v1alpha1.ScheduledMachine) map[string]string {
 	return labels
 }
 
-// withPlaceholders puts Computed in place of what the shell, cloud-init or systemd would replace. A
-// command that prints a whole flag for labels stays, because those labels are literal.
+// SetsRoleLabel reports whether args has a node-role.kubernetes.io label, in --labels or in the kubelet's
+// --node-labels. The kubelet exits if it gets such a label.
+//
+// Deprecated: Use KubeletLabels, because the kubelet rejects other labels too.
+func SetsRoleLabel(sm *v1alpha1.ScheduledMachine) bool {
+	for key := range KubeletLabels(sm) {
+		if strings.HasPrefix(key, "node-role.kubernetes.io/") {
+			return true
+		}
+	}
+	return false
+}
+
+// withPlaceholders puts Computed in place of what the shell, cloud-init or systemd would replace. If
+// such a part prints flags for labels, those flags stay. Each ends in Computed, because the command
+// may append to its last label.
 func withPlaceholders(line string) string {
 	const (
 		nested    = `\$\(([^()]|\(([^()]|\([^()]*\))*\))*\)` // $(…), with two levels of inner parentheses
@@ -41,11 +55,13 @@ func withPlaceholders(line string) string {
 		specifier = `%\w`
 	)
 	computed := regexp.MustCompile(nested + `|` + substitution + `|` + template + `|` + specifier)
+	labelFlag := regexp.MustCompile(`--(node-)?labels[= ][\w./=,$-]+`)
 	return computed.ReplaceAllStringFunc(line, func(part string) string {
-		if strings.Contains(part, "-labels=") {
-			return withPlaceholders(strings.TrimPrefix(part[1:len(part)-1], "("))
+		if !strings.Contains(part, "-labels") {
+			return Computed
 		}
-		return Computed
+		command := withoutQuotes(withPlaceholders(part[1 : len(part)-1]))
+		return strings.Join(labelFlag.FindAllString(command, -1), Computed+" ") + Computed
 	})
 }
 

@@ -18,6 +18,10 @@ func TestLabels_GetARemedyThatWorks(t *testing.T) {
 		"spec.machineTemplate.labels": {
 			"node-restriction.kubernetes.io/pool=a", "example.org.node-restriction.kubernetes.io/pool=a", "node-role.kubernetes.io/$(hostname -s)=",
 			"a=b $(test -e /dev/nvidia0 && echo --labels=node-role.kubernetes.io/gpu=)",
+			"a=b $(test -e /dev/nvidia0 && echo --labels node-role.kubernetes.io/gpu=)",
+			"a=b ${GPU:+--labels=node-role.kubernetes.io/gpu=}",
+			`a=b $(echo --labels=c=d --labels="e=$(hostname -s),node-role.kubernetes.io/gpu=")`,
+			"a=b --kubelet-extra-args=`echo --node-labels=node-role.kubernetes.io/gpu=`",
 		},
 		"your own prefix": {
 			"kubernetes.io/role=desk", "k8s.io/desk", "app.kubernetes.io/name=`hostname -s`", "topology.kubernetes.io/rack=4",
@@ -49,6 +53,11 @@ func TestLabels_ThatTheKubeletMayAcceptCauseNoWarning(t *testing.T) {
 		"--labels=a=b,\\\nc=d",
 		`--labels="a=$(awk '{printf("%d", int($2))}' /a | cut -d, -f1)"`,
 		"--labels=a=@replaced --labels=a=b",
+		`$(test -e /dev/nvidia0 && echo "--labels=gpu=true --taints=gpu:NoSchedule")`,
+		"$( (test -e /dev/nvidia0 && echo --labels=gpu=true) || true)",
+		"$(xargs -I{} echo --labels={} </etc/labels)",
+		"$(xargs -I{} echo --labels=rack=r-{} --labels=room=r-{} </etc/rack)",
+		"--labels=rack=r-$(head -1 /etc/node-labels)",
 	} {
 		require.Empty(t, labelFindings(t, args), args)
 	}
