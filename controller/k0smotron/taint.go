@@ -95,6 +95,8 @@ func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
 		quote     = `[^="']["']+`
 		separator = `[^\w./="'-]`
 	)
+	// After a quote, the key in --taints="dedicated=gpu:…" would look like the name of a variable.
+	args = regexp.MustCompile(`taints=["']+`).ReplaceAllString(args, "taints=")
 	assignment := `(taints|` + variablesOf(args) + `|[^\w"'])=["']*` // to the flag or to a variable, but not to another key
 	pattern := regexp.QuoteMeta(taint.Key) + `(=` + value + `)?:` + regexp.QuoteMeta(string(taint.Effect))
 	asWritten := regexp.MustCompile(`(` + assignment + `|` + quote + `|` + separator + `)` + pattern)

@@ -107,6 +107,8 @@ func TestHasTaint_ReadsArgsLikeAShell(t *testing.T) {
 		`--taints=$(A=1;echo other=rack:NoSchedule)`:             false,
 		`--taints=$(sed 's|a|other=rack:NoSchedule|' /a)`:        false,
 		`--labels=a=$other --taints=other=rack:NoSchedule`:       false,
+		`--labels=a=$other --taints="other=rack:NoSchedule"`:     false,
+		`--labels=a=${other} --taints='other=rack:NoSchedule'`:   false,
 		`--taints=$(a; T=other=rack:NoSchedule; echo $T)`:        false,
 		`--taints=$(hostname)other=rack:NoSchedule`:              false,
 		"--taints=`hostname`other=rack:NoSchedule":               false,
