@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
@@ -84,4 +86,18 @@ func TestMarkNotReady_SparesWhatTakesOverANameDuringTheList(t *testing.T) {
 			require.False(t, isMarked(t, api, pod))
 		})
 	}
+}
+
+func TestMarkNotReady_GivesUpOnAPatchThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := interceptor.NewClient(apiserver.With(replacement("app", serving)), interceptor.Funcs{
+			SubResourcePatch: func(ctx context.Context, _ client.Client, _ string, _ client.Object, _ client.Patch, _ ...client.SubResourcePatchOption) error {
+				<-ctx.Done()
+				return ctx.Err()
+			},
+		})
+		began := time.Now()
+		require.ErrorIs(t, markDeletedNode(t, api), context.DeadlineExceeded)
+		require.Equal(t, 3*time.Second, time.Since(began))
+	})
 }

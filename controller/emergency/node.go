@@ -28,6 +28,7 @@ func (r *Reconciler) handleNewNode(ctx context.Context, s *scope) {
 		return // with useSystemHostname, another Machine can have a host with that name
 	}
 	s.steps.NodeUID, s.steps.CordonedAt, s.steps.NodeDeletedAt, s.steps.PodsGoneAt = node.UID, nil, nil, nil
+	s.known.triedNotReady = false
 }
 
 // cordon cordons the Node once.

@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 // runStaticPod adds a Ready pod that a removal does not delete.
@@ -53,5 +55,30 @@ func TestNotReady_IsSetAfterARestart(t *testing.T) {
 	f.reconcile(f.reconciler())
 	require.True(t, ready())
 	f.reconcile(f.reconciler())
+	require.False(t, ready())
+}
+
+func TestNotReady_IsSetForASecondNode(t *testing.T) {
+	f := newFixture(t, withFinalizer)
+	r := f.reconciler()
+	f.reconcile(r)
+	f.reconcile(r)
+	second := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", UID: "n-2"}}
+	require.NoError(t, f.child.Create(t.Context(), second))
+	ready := f.runStaticPod()
+	f.reconcile(r)
+	require.False(t, exists(t, f.child, second))
+	require.False(t, ready())
+}
+
+func TestNotReady_WaitsForALostConnection(t *testing.T) {
+	f := newFixture(t, withFinalizer)
+	r, ready := f.reconciler(), f.runStaticPod()
+	f.reconcile(r)
+	r.Children = childcluster.NewFake().Cache
+	f.reconcile(r)
+	require.True(t, ready())
+	r.Children = f.children.Cache
+	f.reconcile(r)
 	require.False(t, ready())
 }

@@ -103,7 +103,7 @@ type remembered struct {
 	// resumed reports whether another process has begun this removal; sawPods whether this one has
 	// found a pod that had not ended.
 	resumed, sawPods bool
-	// triedNotReady reports whether markPodsNotReady has made its attempt.
+	// triedNotReady reports whether markPodsNotReady has made its attempt for the current Node.
 	triedNotReady bool
 	// reported reports whether the events of this removal are stored.
 	reported bool
