@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/util/version"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -16,7 +15,6 @@ import (
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/failure"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
-	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 const (
@@ -118,32 +116,6 @@ func (r *Reconciler) awaitVolumes(ctx context.Context, s *scope) (time.Duration,
 		return pollInterval, nil
 	}
 	return 0, nil
-}
-
-// awaitKubelet keeps the Node while its kubelet has to kill the pods, because no clean-up of the
-// host does that now. Without its Node, kubelet 1.34 takes several times as long to kill them.
-// Kubelet 1.37 does not need its Node.
-func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration, error) {
-	node := s.node(ctx)
-	if node == nil || !r.within(s.steps.ObservedAt, r.PodKillWait) {
-		return 0, nil
-	}
-	kubelet, err := version.ParseGeneric(node.KubeletVersion)
-	stalls := err == nil && kubelet.LessThan(version.MajorMinor(1, 37))
-	if !stalls || r.hostKillsPods(ctx, s) || !r.waitForPodDeletes(s) {
-		return 0, nil
-	}
-	if s.clearing.wait() != nil || s.clearing.podsAlive > 0 {
-		return pollInterval, nil
-	}
-	return 0, nil
-}
-
-// hostKillsPods reports whether the deletion of the Machine kills the processes of the pods at once.
-func (r *Reconciler) hostKillsPods(ctx context.Context, s *scope) bool {
-	machine, _ := r.recordedMachine(ctx, s)
-	cluster, _ := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
-	return machine != nil && k0smotron.CleanUpKillsPods(machine) && !capi.HasDeletionHook(machine) && cluster != nil && !capi.Paused(cluster)
 }
 
 // markPodsNotReady takes the pods that end with the Node, such as those of DaemonSets, out of their

@@ -35,7 +35,7 @@ const (
 //   - deletePods lists the pods, marks them with the condition DisruptionTarget, waits for the end of
 //     the head start and deletes them. In the scope, it writes steps.Pods* and known.sawPods.
 //
-// What they write must not be read before wait has returned.
+// What they write must not be read before endHeadStartAndWait has returned.
 type clearing struct {
 	// newClearing sets these fields before the goroutines start.
 
@@ -45,7 +45,7 @@ type clearing struct {
 	headStart period
 	// burst lasts until all removals in the child cluster have deleted their Nodes and Machines.
 	burst period
-	// deadline is when waitForPodDeletes gives up.
+	// deadline is when kubeletNeedsTime gives up.
 	deadline time.Time
 	// concurrent reports whether several removals had not completed their deletes.
 	concurrent bool
@@ -160,9 +160,9 @@ func (c *clearing) giveWay() {
 	awaitEither(c.burst.over, c.headStart.over)
 }
 
-// wait ends the head start, and waits until the Node is cordoned and its pods are deleted. Several
-// goroutines may call it.
-func (c *clearing) wait() error {
+// endHeadStartAndWait ends the head start, and waits until the Node is cordoned and its pods are
+// deleted. Several goroutines may call it.
+func (c *clearing) endHeadStartAndWait() error {
 	if c == nil {
 		return nil
 	}
@@ -170,27 +170,6 @@ func (c *clearing) wait() error {
 	c.headStart.end()
 	c.goroutines.Wait()
 	return failure.OfChild(errors.Join(c.cordonErr, c.podErr))
-}
-
-// waitForPodDeletes blocks until the requests of the clearing have ended, for at most
-// podDeleteTimeout. It reports whether they have ended and the kubelet still needs time to kill the
-// pods.
-func (r *Reconciler) waitForPodDeletes(s *scope) bool {
-	if !s.onChild() {
-		return false
-	}
-	answered := make(chan error, 1)
-	go func() { answered <- s.clearing.wait() }()
-	select {
-	case <-answered: // removeUrgently returns the error
-	case <-time.After(time.Until(s.clearing.deadline)):
-		return false
-	}
-	limit := r.PodKillWait
-	if s.steps.PodsDeletedAt == nil {
-		limit = min(limit, podDeleteTimeout)
-	}
-	return s.steps.PodsGoneAt == nil && r.within(s.steps.ObservedAt, limit)
 }
 
 func awaitEither(a, b <-chan struct{}) {

@@ -8,8 +8,9 @@
 // The guard on the host kills the pods when the Node is gone. k0smotron's clean-up does that for
 // the kill switch, and on hosts with an earlier agent or guard, or with the shell tool.
 //
-// removal.go has the urgent part, clearing.go what runs beside it, and await.go the steps that wait.
-// failure.go reports requests that keep failing. Package orphan handles Nodes that have no Machine.
+// removal.go has the urgent part, clearing.go what runs beside it, kubelet.go the wait for the
+// kubelet, and await.go the other steps that wait. failure.go reports requests that keep failing.
+// Package orphan handles Nodes that have no Machine.
 //
 // The removal record, status.reclaim or status.termination, is stored before the Node or Machine
 // is deleted. After a restart, a conflict or a lost watch event the removal continues from it.

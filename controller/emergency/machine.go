@@ -29,7 +29,7 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 		return err
 	}
 	cleanUpKillsPods := machine != nil && k0smotron.CleanUpKillsPods(machine)
-	if !cleanUpKillsPods && r.waitForPodDeletes(s) {
+	if !cleanUpKillsPods && r.kubeletNeedsTime(s) {
 		return nil
 	}
 	return r.deleteObjects(ctx, s, machine)

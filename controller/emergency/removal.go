@@ -63,7 +63,7 @@ func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duratio
 	if wait == 0 && err == nil {
 		s.clearing.giveWay()
 	}
-	return wait, errors.Join(err, s.clearing.wait())
+	return wait, errors.Join(err, s.clearing.endHeadStartAndWait())
 }
 
 // deleteNodeAndMachine stores the removal record, and then deletes both objects. In special cases it
