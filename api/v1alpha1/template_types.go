@@ -44,7 +44,7 @@ type TemplateMetadata struct {
 // MachineTemplate adds labels, annotations and a version to the Cluster API Machine.
 type MachineTemplate struct {
 	// labels are the labels to set on the Machine. Cluster API copies labels with the prefixes
-	// node-role.kubernetes.io and node.cluster.x-k8s.io to the Node.
+	// node-role.kubernetes.io, node-restriction.kubernetes.io and node.cluster.x-k8s.io to the Node.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	// +kubebuilder:validation:XValidation:rule="self.all(k, (!k.matches('^([A-Za-z0-9-]+\\\\.)*cluster\\\\.x-k8s\\\\.io') || k.startsWith('node.cluster.x-k8s.io/')) && k != '5spot.finos.org/scheduled-machine')",message="spec.machineTemplate.labels: keys of cluster.x-k8s.io and 5spot.finos.org/scheduled-machine are set by CAPI and the controller; use a key of your own, for example example.org/team, or node.cluster.x-k8s.io/team to have CAPI put it on the Node"

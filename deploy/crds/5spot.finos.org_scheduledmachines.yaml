@@ -404,7 +404,7 @@ spec:
                       type: string
                     description: |-
                       labels are the labels to set on the Machine. Cluster API copies labels with the prefixes
-                      node-role.kubernetes.io and node.cluster.x-k8s.io to the Node.
+                      node-role.kubernetes.io, node-restriction.kubernetes.io and node.cluster.x-k8s.io to the Node.
                     maxProperties: 64
                     type: object
                     x-kubernetes-validations:
@@ -1789,7 +1789,7 @@ spec:
                       type: string
                     description: |-
                       labels are the labels to set on the Machine. Cluster API copies labels with the prefixes
-                      node-role.kubernetes.io and node.cluster.x-k8s.io to the Node.
+                      node-role.kubernetes.io, node-restriction.kubernetes.io and node.cluster.x-k8s.io to the Node.
                     maxProperties: 64
                     type: object
                     x-kubernetes-validations:
