@@ -42,6 +42,12 @@ const killedLongAgo = `{"status":{"containerStatuses":[{"name":"render","state":
 const rebooted = `{"status":{"phase":"Failed","containerStatuses":[{"name":"render",
   "state":{"terminated":{"exitCode":255,"reason":"Unknown","finishedAt":"2026-01-01T00:00:00Z"}}}]}}`
 
+// programFailed has the exit code of a reboot, which programs such as ssh also use for their errors.
+const programFailed = `{"status":{"phase":"Failed","containerStatuses":[{"name":"render",
+  "state":{"terminated":{"exitCode":255,"reason":"Error","finishedAt":"2026-01-01T00:00:00Z"}}}]}}`
+
+const succeeded = `{"status":{"phase":"Succeeded"}}`
+
 // kube-controller-manager is real. The test stands in for the scheduler, the CSI driver and the
 // kubelet's volume manager.
 func TestWorkloads_ContinueElsewhere(t *testing.T) {
@@ -54,9 +60,9 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 
 	t.Run("the documented Job completes after ten reclaims and a reboot", func(t *testing.T) {
 		t.Parallel()
-		page, err := os.ReadFile("../../docs/guides/workloads.md")
-		require.NoError(t, err)
-		createInChild(t, l, strings.TrimPrefix(strings.Split(string(page), "```")[1], "yaml"))
+		job := documentedJob(t, "render")
+		job.Spec.Completions, job.Spec.Parallelism = new(int32(1)), new(int32(1))
+		require.NoError(t, l.ChildAdmin.Create(ctx, job))
 		var machines [10]*v1alpha1.ScheduledMachine
 		for i := range machines {
 			machines[i] = testenv.ScheduledMachine(fmt.Sprint("ws-job-", i), fmt.Sprint("127.0.27.", i), "java")
@@ -70,12 +76,24 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "render-", "server"), mergePatch(rebooted)))
 
 		replacement := bindNextPod(t, l, "render-", "server")
-		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, replacement, mergePatch(`{"status":{"phase":"Succeeded"}}`)))
-		job := &batchv1.Job{}
-		require.Eventually(t, func() bool {
-			return l.ChildAdmin.Get(ctx, client.ObjectKey{Namespace: "default", Name: "render"}, job) == nil && job.Status.CompletionTime != nil
-		}, waitTimeout, poll)
-		require.Zero(t, job.Status.Failed)
+		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, replacement, mergePatch(succeeded)))
+		awaitJob(t, l, job, batchv1.JobComplete)
+		require.EqualValues(t, 1, job.Status.Failed, "only the reboot uses up a retry")
+	})
+
+	t.Run("a task that always fails ends the documented Job as Failed, after the other tasks", func(t *testing.T) {
+		t.Parallel()
+		job := documentedJob(t, "frames")
+		require.NoError(t, l.ChildAdmin.Create(ctx, job))
+		for range 4 {
+			require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "frames-7-", "server"), mergePatch(programFailed)))
+		}
+		for range 39 {
+			require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "frames-", "server"), mergePatch(succeeded)))
+		}
+		awaitJob(t, l, job, batchv1.JobFailed)
+		require.Equal(t, new("7"), job.Status.FailedIndexes)
+		require.Equal(t, "0-6,8-39", job.Status.CompletedIndexes)
 	})
 
 	t.Run("a volume moves with its StatefulSet", func(t *testing.T) {
@@ -100,6 +118,33 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 		attachOnlyTo(t, l, "server") // a blocked volume would need six minutes
 		t.Logf("attached elsewhere %s after the request", time.Since(began))
 	})
+}
+
+// Without requests, the scheduler puts all waiting pods on the first workstation that joins.
+func TestWorkloads_DocumentedJobHasRequests(t *testing.T) {
+	requests := documentedJob(t, "render").Spec.Template.Spec.Containers[0].Resources.Requests
+	require.Positive(t, requests.Cpu().MilliValue())
+	require.Positive(t, requests.Memory().Value())
+}
+
+// documentedJob returns the first example of the guide to workloads.
+func documentedJob(t *testing.T, name string) *batchv1.Job {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/guides/workloads.md")
+	require.NoError(t, err)
+	job := &batchv1.Job{}
+	require.NoError(t, yaml.UnmarshalStrict([]byte(strings.TrimPrefix(strings.Split(string(page), "```")[1], "yaml")), job))
+	job.Namespace, job.Name = "default", name
+	return job
+}
+
+// awaitJob reads a Job until it has a condition.
+func awaitJob(t *testing.T, l *testenv.Environment, job *batchv1.Job, condition batchv1.JobConditionType) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		return l.ChildAdmin.Get(t.Context(), client.ObjectKeyFromObject(job), job) == nil &&
+			slices.ContainsFunc(job.Status.Conditions, func(c batchv1.JobCondition) bool { return c.Type == condition })
+	}, waitTimeout, poll, "Job %s is not %s", job.Name, condition)
 }
 
 func createInChild(t *testing.T, l *testenv.Environment, manifests string) {
