@@ -1,7 +1,7 @@
 package emergency
 
-// A removal waits for the kubelet, for at most PodKillWait, only if no clean-up of the host kills the
-// pods at once:
+// A removal waits for the kubelet to kill the pods, for at most PodKillWait, only if no clean-up of the
+// host kills them at once:
 //
 //   - If the clean-up does not kill pods, as with a user's own commands, deleteMachine keeps the
 //     Machine, because the clean-up would stop the kubelet too early.
