@@ -16,8 +16,8 @@ const ReasonHostStaysSilent = "HostStaysSilent"
 
 // ConditionWakeSuspended, present while true: the host has refused to join because of
 // /etc/5spot/keep or for an unknown cause, and is not woken until it has joined again, or
-// ReleaseAnnotation has the value of WakeSuspension, or, for an unknown cause, a join has passed the
-// test for that file.
+// ReleaseAnnotation has the value of WakeSuspension, or, for an unknown cause, a join is known to have
+// passed the test for that file.
 const ConditionWakeSuspended = "WakeSuspended"
 
 // WakeSuspension returns the lastTransitionTime of the condition WakeSuspended in RFC 3339, or "".
