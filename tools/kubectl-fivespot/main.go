@@ -12,12 +12,14 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/klog/v2"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"5spot.finos.org/node-reclaim/internal/interrupt"
 )
 
 func main() {
 	klog.SetLogger(logr.Discard()) // client-go logs what it also returns
+	log.SetLogger(logr.Discard())  // without a logger, controller-runtime prints a stack trace after 30 s
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	p := &plugin{out: os.Stdout, screen: screenOf(os.Stdout), now: time.Now, connect: connect}

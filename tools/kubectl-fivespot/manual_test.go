@@ -26,7 +26,9 @@ import (
 
 func TestMain(m *testing.M) {
 	testenv.ControllerMain()
-	ctrl.SetLogger(logr.Discard())
+	if os.Getenv(runMainVariable) == "" {
+		ctrl.SetLogger(logr.Discard())
+	}
 	m.Run()
 }
 
