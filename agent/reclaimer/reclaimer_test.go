@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -76,6 +77,22 @@ func TestCase37_AnOutageKeepsTheFirstMatch(t *testing.T) {
 	a.await(Requested)
 	require.Equal(t, at.UTC().Format(time.RFC3339Nano), a.annotation(reclaim.AnnotationRequestedAt))
 	require.Equal(t, 1, strings.Count(a.logged(), "request not stored, retrying"), "one line per outage")
+}
+
+func TestPendingRequest_IsStoredAsSoonAsAnOutageEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		a.loseAPIServer()
+		a.run("java")
+		<-time.After(time.Minute) // the backoff reaches its limit
+		synctest.Wait()
+		require.Empty(t, a.requests())
+
+		a.failWith(nil)
+		a.see(node.Present)
+		synctest.Wait() // no time passes
+		require.Len(t, a.requests(), 1)
+	})
 }
 
 func TestCase39_AFalseRequestIsReplaced(t *testing.T) {
