@@ -14,9 +14,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// fluxVariables returns the expressions in YAML documents that Flux would substitute. With postBuild,
-// Flux replaces ${name} by nothing, or stops the Kustomization in strict mode or if it cannot parse
-// the expression. It leaves $name alone.
+// fluxVariables returns the expressions in YAML documents that Flux would substitute. With
+// postBuild, Flux replaces ${name} by nothing. It stops the Kustomization in strict mode, or if it
+// cannot parse an expression. It leaves $name alone.
 func fluxVariables(documents string) (found []string) {
 	variable := regexp.MustCompile(`\$\{[^}]*\}`)
 	for document := range strings.SplitSeq(documents, "\n---\n") {

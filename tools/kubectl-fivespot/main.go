@@ -19,7 +19,7 @@ import (
 
 func main() {
 	klog.SetLogger(logr.Discard()) // client-go logs what it also returns
-	log.SetLogger(logr.Discard())  // without a logger, controller-runtime prints a stack trace after 30 s
+	log.SetLogger(logr.Discard())  // otherwise controller-runtime prints a stack trace after 30 s
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	p := &plugin{out: os.Stdout, screen: screenOf(os.Stdout), now: time.Now, connect: connect}

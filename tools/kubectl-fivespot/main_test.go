@@ -15,8 +15,8 @@ import (
 // runMainVariable is set in a test process that leaves the set-up of the loggers to main.
 const runMainVariable = "FIVESPOT_TEST_RUN_MAIN"
 
-// controller-runtime prints a stack trace if it has no logger and is used 30 seconds after the start
-// of the process. The logger can be set only once, so the test runs in a new process.
+// controller-runtime prints a stack trace if it has no logger and is used 30 seconds after the
+// process has started. The logger can be set only once, so the test runs in a new process.
 func TestPlugin_PrintsNoStackTraceInASlowCommand(t *testing.T) {
 	if os.Getenv(runMainVariable) != "" {
 		connectAnHourAfterMain(t)
