@@ -75,6 +75,8 @@ type fakeNode struct {
 	views   chan node.View
 	// unmounts is optional.
 	unmounts func(context.Context) bool
+	// delay, if set, delays the answer to the next PATCH until it is closed.
+	delay chan struct{}
 }
 
 func (f *fakeNode) Views() <-chan node.View { return f.views }
@@ -87,7 +89,26 @@ func (f *fakeNode) Get(context.Context) (node.Node, error) {
 	return f.copy(), nil
 }
 
-func (f *fakeNode) Annotate(_ context.Context, read node.Node, annotations map[string]string) (node.Node, error) {
+func (f *fakeNode) Annotate(ctx context.Context, read node.Node, annotations map[string]string) (node.Node, error) {
+	delay := f.swapDelay(nil)
+	written, err := f.patch(read, annotations)
+	if delay != nil {
+		select {
+		case <-delay:
+		case <-ctx.Done():
+		}
+	}
+	return written, err
+}
+
+func (f *fakeNode) swapDelay(next chan struct{}) (last chan struct{}) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	last, f.delay = f.delay, next
+	return last
+}
+
+func (f *fakeNode) patch(read node.Node, annotations map[string]string) (node.Node, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.fail != nil {

@@ -141,6 +141,24 @@ func TestReclaimer_IgnoresALateWatchEvent(t *testing.T) {
 	require.Len(t, a.requests(), 1)
 }
 
+func TestReclaimer_IgnoresALateAnswerAboutAnEarlierNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := armed(t)
+		answer := make(chan struct{})
+		a.swapDelay(answer)
+		a.run("java")
+		synctest.Wait()
+		require.Len(t, a.requests(), 1)
+
+		a.edit(func(n *node.Node) { n.UID, n.Annotations = "uid-2", map[string]string{} })
+		a.see(node.Present)
+		synctest.Wait()
+		close(answer)
+		synctest.Wait()
+		require.Regexp(t, "^"+string(Armed), a.status(), "the request of the earlier Node must not disarm the agent")
+	})
+}
+
 func TestReclaimer_IgnoresAMatchFromBeforeItWasArmed(t *testing.T) {
 	a := armed(t)
 	a.matches <- watch.Match{Rule: match.Rule{Entry: "java"}, SeenAt: time.Now().Add(-time.Hour)}
