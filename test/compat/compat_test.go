@@ -2,8 +2,7 @@
 //
 // A surface is a function that lists facts about a source tree, one per line. testdata has the facts
 // of the released versions, each with the first release that had it. The working tree must still have
-// each fact. Additions pass. After a release, add its commit to released.Commits and run
-// `SLOW_TESTS=1 go test ./test/compat -record`.
+// each fact. Additions pass. "After a release" in CONTRIBUTING.md explains how to record a new one.
 package compat
 
 import (

@@ -30,7 +30,7 @@ import (
 func TestUpgrade_KeepsMachinesAndReclaimsInEveryOrder(t *testing.T) {
 	slow.Test(t, "builds earlier releases")
 	changeInstallation(t)
-	for i, commit := range released.Commits() {
+	for i, commit := range released.UpgradeOrigins() {
 		t.Run(commit, func(t *testing.T) {
 			upgradeFrom(t, &upgrade{stop: func() {}, hosts: 100 * i}, released.Checkout(t, commit))
 		})

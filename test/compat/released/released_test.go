@@ -21,3 +21,10 @@ func TestCheckout_IgnoresSettingsForCRLF(t *testing.T) {
 	firstLine, _, _ := strings.Cut(Checkout(t, Commits()[0]).Read(t, "tools/reclaim-on-match.sh"), "\n")
 	require.Equal(t, "#!/usr/bin/env bash", firstLine)
 }
+
+func TestUpgradeOrigins_AreReleasesFromTheFirstToTheNewest(t *testing.T) {
+	all, origins := Commits(), UpgradeOrigins()
+	require.Subset(t, all, origins)
+	require.Equal(t, all[0], origins[0])
+	require.Equal(t, all[len(all)-1], origins[len(origins)-1])
+}
