@@ -26,8 +26,8 @@ spec:
       serviceAccountName: 5spot-controller
       automountServiceAccountToken: true
       # Without the controller, no workstation returns to its owner. This class keeps its pods from
-      # being evicted first if their node runs out of memory. If a quota restricts the class to
-      # kube-system, set another one in an overlay.
+      # being evicted first if their node runs out of memory. On GKE, the class needs
+      # resource-quota.yaml.
       priorityClassName: system-cluster-critical
       # The controller stops within two seconds, after releasing the Lease.
       terminationGracePeriodSeconds: 10

@@ -105,6 +105,7 @@ func (c chart) testValues(t *testing.T) {
 	deployment := &appsv1.Deployment{}
 	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(objects["Deployment 5spot-controller lending"].Object, deployment))
 	require.EqualValues(t, 3, *deployment.Spec.Replicas)
+	require.Contains(t, objects, "ResourceQuota 5spot-priority-class lending")
 	container := deployment.Spec.Template.Spec.Containers[0]
 	require.Equal(t, "mirror.example.org:5000/5spot"+digest, container.Image)
 	require.Subset(t, container.Args, []string{"--log-format=json", "--max-joins=9", "--namespace=team-a", "--suspend-eject=true"})

@@ -53,6 +53,8 @@ type Options struct {
 	// Workloads enables the admission plugin ServiceAccount, for StartWorkloads. Without it, pods
 	// need no ServiceAccount.
 	Workloads bool
+	// AdmissionConfig is the path of an AdmissionConfiguration for the API server, if any.
+	AdmissionConfig string
 }
 
 // ControlPlane is a running etcd and kube-apiserver.
@@ -157,6 +159,9 @@ func (c *ControlPlane) environment(o Options, policy string) *envtest.Environmen
 		Set("shutdown-watch-termination-grace-period", "1s").
 		Set("audit-policy-file", policy).
 		Set("audit-log-path", c.AuditLog)
+	if o.AdmissionConfig != "" {
+		env.ControlPlane.GetAPIServer().Configure().Set("admission-control-config-file", o.AdmissionConfig)
+	}
 	if o.Workloads {
 		env.ControlPlane.GetAPIServer().Configure().Disable("disable-admission-plugins") // envtest's default for it is ServiceAccount
 		env.ControlPlane.GetAPIServer().Configure().Enable("enable-bootstrap-token-auth")

@@ -12,7 +12,7 @@ import (
 )
 
 func (c *Checker) rightsToInstall(ctx context.Context) []Finding {
-	return c.mayCreate(ctx, "install 5-Spot", "", "namespaces", "deployments.apps", "customresourcedefinitions.apiextensions.k8s.io",
+	return c.mayCreate(ctx, "install 5-Spot", "", "namespaces", "resourcequotas", "deployments.apps", "customresourcedefinitions.apiextensions.k8s.io",
 		"clusterroles.rbac.authorization.k8s.io", "clusterrolebindings.rbac.authorization.k8s.io",
 		"validatingadmissionpolicies.admissionregistration.k8s.io")
 }
