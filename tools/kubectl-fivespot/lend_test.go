@@ -149,3 +149,32 @@ func TestLend_AppliesNoRuntimeFieldsInADryRun(t *testing.T) {
 	_, err = run(t, api, command...)
 	require.ErrorIs(t, err, incomplete)
 }
+
+func TestLend_RefusesAMachineThatIsBeingDeleted(t *testing.T) {
+	api := withModel(t)
+	sm := stored(t, api, "ws-1")
+	sm.Finalizers = []string{v1alpha1.Finalizer}
+	require.NoError(t, api.Update(t.Context(), sm))
+	require.NoError(t, api.Delete(t.Context(), sm))
+	before := stored(t, api, "ws-1")
+	const refusal = "ws-1 is being deleted; wait until it is gone, and then lend it again"
+	for args, want := range map[string]string{
+		"ws-1 --for=2h":                                  refusal,
+		"ws-1 --for=2h --dry-run=client":                 refusal,
+		"ws-1 --like=ws-1 --address=ws-1.test":           refusal,
+		"ws-1 --like=ws-1 --address=other.test --for=2h": refusal,
+		"ws-2 --like=ws-1 --address=ws-1.test":           "ws-2 has the same address as ws-1, which is being deleted; wait until ws-1 is gone",
+
+		"--like=ws-1 --for=2h --from=" + file(t, "name,address\nws-2,ws-2.test\nWS-1,ws-1.test\n"): ":3: " + refusal,
+	} {
+		out, err := run(t, api, strings.Fields("lend "+args)...)
+		require.ErrorContains(t, err, want, args)
+		require.Empty(t, out, args)
+		var all v1alpha1.ScheduledMachineList
+		require.NoError(t, api.List(t.Context(), &all))
+		require.Len(t, all.Items, 1, args)
+		require.Equal(t, before.ResourceVersion, all.Items[0].ResourceVersion, args)
+	}
+	_, err := run(t, api, "lend", "ws-2", "--like=ws-1", "--address=ws-2.test")
+	require.NoError(t, err, "it can still be the template of another host")
+}

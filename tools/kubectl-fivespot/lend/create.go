@@ -23,7 +23,7 @@ const strict = client.FieldValidation(metav1.FieldValidationStrict)
 
 // Validate compares machines with those of the namespace, and has the API server validate them. It
 // changes nothing in the cluster. A machine that exists with the same address is no error, so that an
-// inventory can be used again after it has grown.
+// inventory can be used again after it has grown, unless that machine is being deleted.
 func Validate(ctx context.Context, c client.Client, namespace string, machines []*Machine) error {
 	fleet := &unstructured.UnstructuredList{}
 	fleet.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind + "List"))
@@ -37,14 +37,20 @@ func Validate(ctx context.Context, c client.Client, namespace string, machines [
 	var errs []error
 	for _, m := range machines {
 		var err error
-		switch stored, exists := byName[m.GetName()]; {
+		stored, exists := byName[m.GetName()]
+		other, addressInUse := byEndpoint[m.endpoint()]
+		switch {
+		case exists && stored.GetDeletionTimestamp() != nil:
+			err = fmt.Errorf("%s is being deleted; wait until it is gone, and then lend it again", m.GetName())
 		case exists && stored.endpoint() == m.endpoint():
 			m.Model, m.Exists = stored, true
 		case exists:
 			err = fmt.Errorf("%s exists with the address %s; choose another name, or change it with kubectl -n %s edit sm %[1]s --field-manager=5spot, or in Git",
 				m.GetName(), stored.endpoint(), m.GetNamespace())
-		case byEndpoint[m.endpoint()] != "":
-			err = m.sameAddress(byEndpoint[m.endpoint()])
+		case addressInUse && byName[other].GetDeletionTimestamp() != nil:
+			err = fmt.Errorf("%s has the same address as %s, which is being deleted; wait until %[2]s is gone", m.GetName(), other)
+		case addressInUse:
+			err = m.sameAddress(other)
 		default:
 			err = m.Create(ctx, client.NewDryRunClient(c))
 		}
