@@ -71,7 +71,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 		"apply --server-side -k deploy/node-agent", "apply --server-side -k deploy/admission/child")
 	require.NoError(t, cp.AwaitCRDs(t.Context()))
 	finds(check.Error, "crd ok", "controller error.*0 of 2", "policies ok", "ok the controller has its", "children warning Pod Security.*install-pod-security")
-	kubectl(`-n 5spot-system patch deployment 5spot-controller --subresource=status -p {"status":{"replicas":2,"readyReplicas":2}}`,
+	kubectl(`-n 5spot-system patch deployment 5spot-controller --subresource=status -p `+string(toJSON(t, "status: {"+rolledOut+"}")),
 		`-n lab patch k0smotroncontrolplane child --type=merge -p {"spec":{"version":"v1.34.1-k0s.1"}}`)
 
 	host, key := sshServer(t), keyFile(t)

@@ -45,11 +45,10 @@ func install(t *testing.T, options testenv.Options) *installation {
 	env.LogTimeouts(t)
 	i := &installation{env, server{admin: env.Admin, owner: env.Management.KubeconfigFile()}}
 	kubectl(t, env.Management, "apply --server-side --force-conflicts -k deploy/controller", "apply --server-side -k deploy/admission/management",
-		"create namespace providers", `-n 5spot-system patch deployment 5spot-controller --subresource=status -p {"status":{"replicas":2,"readyReplicas":2}}`)
+		"create namespace providers")
+	i.setController(t, controllerState{status: rolledOut})
 	kubectl(t, env.Child, "apply --server-side -k deploy/node-agent", "apply --server-side -k deploy/admission/child",
 		"apply --server-side -k deploy/admission/pod-security", "label namespace default pod-security.kubernetes.io/enforce=baseline")
-	put(t, env.Admin, "apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: 5spot-controller, namespace: 5spot-system}, "+
-		"spec: {renewTime: '2100-01-01T00:00:00.000000Z'}")
 	for _, role := range []string{"", "bootstrap", "control-plane", "infrastructure"} {
 		put(t, env.Admin, provider(role, 1, 1))
 	}

@@ -65,11 +65,17 @@ func TestManual_ShowsTheRealOutput(t *testing.T) {
 	timeline, status, heldOut := i.shows(t, "timeline ws-1"), i.shows(t, "status"), i.getMachines(t)
 	inventory := i.shows(t, "lend --like ws-1 --for 1h --dry-run=server --from "+file(t, "name,address\nws-2,ws-2.example.org\nws-3,ws-3.example.org\n"))
 
+	problems := func() string {
+		return regexp.MustCompile(`(?m)^ok .*\n( .*\n)*`).ReplaceAllString(i.shows(t, "check --probe-hosts=false"), "")
+	}
+	i.setController(t, controllerState{status: upgrading, pod: waiting("controller", "ImagePullBackOff")})
+	unfinished := problems()
+	i.setController(t, controllerState{status: rolledOut})
 	put(t, i.Admin, provider("", 0, 0))
-	broken := regexp.MustCompile(`(?m)^ok .*\n( .*\n)*`).ReplaceAllString(i.shows(t, "check --probe-hosts=false"), "")
+	broken := problems()
 
 	requireShown(t, "start/tutorial.md", healthy, lent, active, timeline, status)
-	requireShown(t, "reference/plugin.md", heldOut, broken, inventory)
+	requireShown(t, "reference/plugin.md", heldOut, broken, unfinished, inventory)
 }
 
 // shows returns the output of a command of the plugin in the namespace team-a.

@@ -92,25 +92,34 @@ func (c *Checker) controller(ctx context.Context) []Finding {
 }
 
 func (c *Checker) deployment(ctx context.Context, d *appsv1.Deployment) []Finding {
-	state := fmt.Sprintf("controller %s, %d of %d replicas ready", versionOf(d.Labels), d.Status.ReadyReplicas, *d.Spec.Replicas)
-	describe := "kubectl -n " + d.Namespace + " describe deployments,pods"
+	found := c.replicas(ctx, d)
+	if suspended, _ := strconv.ParseBool(setting(d, "suspend-eject")); suspended && found[0].Level != Error {
+		return append(warning("removals are suspended, so owners cannot reclaim their machines",
+			"remove FIVESPOT_SUSPEND_EJECT and --suspend-eject: kubectl -n "+d.Namespace+" edit deployment "+d.Name+" --field-manager=5spot"), found...)
+	}
+	return found
+}
+
+// replicas checks that the Deployment is rolled out, and that one of its pods is the leader.
+func (c *Checker) replicas(ctx context.Context, d *appsv1.Deployment) []Finding {
 	lease, err := c.API.CoordinationV1().Leases(d.Namespace).Get(ctx, controllerName, metav1.GetOptions{})
 	leads := err == nil && lease.Spec.RenewTime != nil && c.Now.Sub(lease.Spec.RenewTime.Time) < leaseAgeLimit
-	suspended, _ := strconv.ParseBool(setting(d, "suspend-eject"))
+	isLeaseKnown := client.IgnoreNotFound(err) == nil
 	switch {
 	case d.Status.ReadyReplicas == 0 && !leads:
-		return failure(state, describe)
-	case suspended:
-		return warning("removals are suspended, so owners cannot reclaim their machines",
-			"remove FIVESPOT_SUSPEND_EJECT and --suspend-eject: kubectl -n "+d.Namespace+" edit deployment "+d.Name+" --field-manager=5spot")
-	case d.Status.ReadyReplicas < max(1, *d.Spec.Replicas):
-		return warning(state, describe)
-	case client.IgnoreNotFound(err) != nil:
+		return failure(c.withCauses(ctx, d, readiness(d)))
+	case !isRolledOut(d) || lacksReplicas(d):
+		state := progress(d)
+		if isLeaseKnown && !leads {
+			state += ", and no replica renews the Lease"
+		}
+		return warning(c.withCauses(ctx, d, state))
+	case !isLeaseKnown:
 		return unreadable("Leases", err)
 	case !leads:
-		return warning(state+", but none renews the Lease", "kubectl -n "+d.Namespace+" logs deployment/"+d.Name)
+		return warning(readiness(d)+", but none renews the Lease", "kubectl -n "+d.Namespace+" logs deployment/"+d.Name)
 	}
-	return ok(state)
+	return ok(readiness(d))
 }
 
 // setting returns the value of a flag of the controller, or of its environment variable.
