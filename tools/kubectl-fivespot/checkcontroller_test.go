@@ -48,7 +48,7 @@ func TestCheck_ReportsTheControllersRollout(t *testing.T) {
 	t.Run("is ok when kubectl rollout status ends", i.agreesWithKubectl)
 	t.Run("names the cause", i.namesTheCause)
 	t.Run("keeps the other warnings", i.keepsOtherWarnings)
-	t.Run("needs no permission to list pods", i.worksWithoutPods)
+	t.Run("needs no permission for pods or Leases", i.worksWithoutPods)
 }
 
 func (i *installation) agreesWithKubectl(t *testing.T) {
@@ -65,6 +65,8 @@ func (i *installation) agreesWithKubectl(t *testing.T) {
 			"warning controller the rollout has not finished (old replicas: 1, new: 2, ready: 3)"},
 		{controllerState{status: observed + "replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 1"},
 			"warning controller the rollout has not finished (old replicas: 0, new: 2, ready: 2)"},
+		{controllerState{status: observed + "replicas: 3, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1"},
+			"warning controller the rollout has not finished (old replicas: 2, new: 1, ready: 1)"},
 		{controllerState{status: rolledOut + timedOut}, "warning controller the rollout is stuck (old replicas: 0, new: 2, ready: 2)"},
 		{controllerState{spec: "replicas: 3", status: rolledOut}, "warning controller controller v9.0.2, 2 of 3 replicas ready"},
 	} {
@@ -86,7 +88,7 @@ func (i *installation) agreesWithKubectl(t *testing.T) {
 func (i *installation) namesTheCause(t *testing.T) {
 	const (
 		unscheduled  = "conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable}]"
-		noReplicaSet = ", conditions: [{type: Progressing, status: 'False', reason: ReplicaSetCreateError, message: exceeded quota}]"
+		noReplicaSet = ", conditions: [{type: Progressing, status: 'False', reason: ReplicaSetCreateError, message: \"exceeded\\nquota\"}]"
 		noneReady    = `error controller: controller v9.0.2, 0 of 2 replicas ready: `
 		noneUpdated  = `warning controller: the rollout has not finished \(old replicas: 2, new: 0, ready: 2\): `
 	)
@@ -109,11 +111,19 @@ func (i *installation) namesTheCause(t *testing.T) {
 		i.setController(t, state)
 		i.finds(t, want)
 	}
+
+	// The old pods have failed, so the new version is not to blame.
+	i.setController(t, controllerState{status: observed + "replicas: 3, updatedReplicas: 1", leaderless: true})
+	i.finds(t, `error controller: the rollout has not finished \(old replicas: 2, new: 1, ready: 0\)`+describeAll)
+
+	i.setController(t, controllerState{status: upgrading, pod: pulling})
+	kubectl(t, i.Management, "-n 5spot-system label pod "+newPod+" app.kubernetes.io/name=other --overwrite")
+	i.finds(t, upgradeWarning+describeAll)
 }
 
 func (i *installation) keepsOtherWarnings(t *testing.T) {
 	i.setController(t, controllerState{status: upgrading, leaderless: true})
-	i.finds(t, upgradeWarning+", and no replica renews the Lease"+describeAll)
+	i.finds(t, upgradeWarning+describeAll, "warning controller: no replica renews the Lease .* logs deployment/5spot-controller")
 
 	i.setController(t, controllerState{status: rolledOut, leaderless: true})
 	i.finds(t, `warning controller: controller v9.0.2, 2 of 2 replicas ready, but none renews the Lease .* logs deployment/5spot-controller`)
@@ -131,14 +141,15 @@ func (i *installation) worksWithoutPods(t *testing.T) {
 	kubeconfig, err := i.Management.KubeconfigOf("viewer")
 	require.NoError(t, err)
 	viewer := server{owner: file(t, string(kubeconfig))}
-	kubectl(t, i.Management, "create clusterrole viewer --verb=get,list --resource=deployments,leases",
+	kubectl(t, i.Management, "create clusterrole viewer --verb=get,list --resource=deployments",
 		"create clusterrolebinding viewer --clusterrole=viewer --user=viewer")
 	i.setController(t, controllerState{status: upgrading, pod: waiting("controller", "ImagePullBackOff")})
 	require.EventuallyWithT(t, func(c *assert.CollectT) { // the role takes effect with a delay
 		out, err := viewer.run(t, "check", "-n=team-a", "--probe-hosts=false", "-o=wide")
 		require.NoError(c, err, out)
 		require.Regexp(c, `(?m)^warning +controller +the rollout has not finished \(old replicas: 2, new: 1, ready: 2\)\n`, out)
-		require.Equal(c, 1, strings.Count(out, " controller  "), out)
+		require.Regexp(c, `(?m)^warning +controller +not checked: no permission to read Leases\n`, out)
+		require.Equal(c, 2, strings.Count(out, " controller  "), out)
 	}, time.Minute, 200*time.Millisecond)
 }
 

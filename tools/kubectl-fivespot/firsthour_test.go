@@ -66,6 +66,8 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	kubectl("create namespace lab")
 	require.NoError(t, stubk0smotron.CreateCluster(t.Context(), s.admin, client.ObjectKey{Namespace: "lab", Name: "child"}, cp.Kubeconfig))
 	finds(check.Warning, "providers ok", "crd warning.*install-management", "ok you may install", "children warning.*install-child")
+	out, _ := s.run(t, "check", "-n=lab", "-o=wide")
+	require.Regexp(t, "you may not install 5-Spot .*resourcequotas", out)
 
 	kubectl("apply --server-side -k deploy/controller", "apply --server-side -k deploy/admission/management",
 		"apply --server-side -k deploy/node-agent", "apply --server-side -k deploy/admission/child")

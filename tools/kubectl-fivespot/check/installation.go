@@ -92,34 +92,25 @@ func (c *Checker) controller(ctx context.Context) []Finding {
 }
 
 func (c *Checker) deployment(ctx context.Context, d *appsv1.Deployment) []Finding {
-	found := c.replicas(ctx, d)
-	if suspended, _ := strconv.ParseBool(setting(d, "suspend-eject")); suspended && found[0].Level != Error {
-		return append(warning("removals are suspended, so owners cannot reclaim their machines",
-			"remove FIVESPOT_SUSPEND_EJECT and --suspend-eject: kubectl -n "+d.Namespace+" edit deployment "+d.Name+" --field-manager=5spot"), found...)
-	}
-	return found
-}
-
-// replicas checks that the Deployment is rolled out, and that one of its pods is the leader.
-func (c *Checker) replicas(ctx context.Context, d *appsv1.Deployment) []Finding {
 	lease, err := c.API.CoordinationV1().Leases(d.Namespace).Get(ctx, controllerName, metav1.GetOptions{})
 	leads := err == nil && lease.Spec.RenewTime != nil && c.Now.Sub(lease.Spec.RenewTime.Time) < leaseAgeLimit
-	isLeaseKnown := client.IgnoreNotFound(err) == nil
+	suspended, _ := strconv.ParseBool(setting(d, "suspend-eject"))
+	logs := "kubectl -n " + d.Namespace + " logs deployment/" + d.Name
+	rollout := c.rollout(ctx, d)
 	switch {
 	case d.Status.ReadyReplicas == 0 && !leads:
-		return failure(c.withCauses(ctx, d, readiness(d)))
-	case !isRolledOut(d) || lacksReplicas(d):
-		state := progress(d)
-		if isLeaseKnown && !leads {
-			state += ", and no replica renews the Lease"
-		}
-		return warning(c.withCauses(ctx, d, state))
-	case !isLeaseKnown:
-		return unreadable("Leases", err)
-	case !leads:
-		return warning(readiness(d)+", but none renews the Lease", "kubectl -n "+d.Namespace+" logs deployment/"+d.Name)
+		return failure(rollout[0].Message, rollout[0].Next)
+	case suspended:
+		return append(warning("removals are suspended, so owners cannot reclaim their machines",
+			"remove FIVESPOT_SUSPEND_EJECT and --suspend-eject: kubectl -n "+d.Namespace+" edit deployment "+d.Name+" --field-manager=5spot"), rollout...)
+	case lacksReplicas(d) || leads:
+		return rollout
+	case client.IgnoreNotFound(err) != nil:
+		return append(rollout, unreadable("Leases", err)...)
+	case isRolledOut(d):
+		return warning(readiness(d)+", but none renews the Lease", logs)
 	}
-	return ok(readiness(d))
+	return append(rollout, warning("no replica renews the Lease", logs)...)
 }
 
 // setting returns the value of a flag of the controller, or of its environment variable.

@@ -16,6 +16,14 @@ import (
 // causeLimit is the number of characters that a finding quotes from a condition.
 const causeLimit = 1000
 
+// rollout returns one finding about the pods of the controller's Deployment.
+func (c *Checker) rollout(ctx context.Context, d *appsv1.Deployment) []Finding {
+	if isRolledOut(d) && !lacksReplicas(d) {
+		return ok(readiness(d))
+	}
+	return warning(c.withCauses(ctx, d, progress(d)))
+}
+
 // isRolledOut reports whether `kubectl rollout status` would report success.
 func isRolledOut(d *appsv1.Deployment) bool {
 	s := d.Status
@@ -42,6 +50,8 @@ func progress(d *appsv1.Deployment) string {
 	old := d.Status.Replicas - d.Status.UpdatedReplicas
 	counts := fmt.Sprintf("(old replicas: %d, new: %d, ready: %d)", old, d.Status.UpdatedReplicas, d.Status.ReadyReplicas)
 	switch {
+	case d.Status.Replicas == 0:
+		return readiness(d)
 	case d.Generation > d.Status.ObservedGeneration:
 		return "the rollout has not started"
 	case old == 0 && lacksReplicas(d):
