@@ -202,20 +202,36 @@ func TestReconcile_RefusedWriteIsACondition(t *testing.T) {
 	require.Contains(t, f.ready("ws-1").Message, "rejected the request: Forbidden")
 }
 
+// removals are the kinds of removal without drain, as changes of the status.
+var removals = map[string]struct {
+	begin, end func(*v1alpha1.ScheduledMachineStatus)
+}{
+	"reclaim": {
+		func(s *v1alpha1.ScheduledMachineStatus) { s.Reclaim = &v1alpha1.ReclaimStatus{ID: "1"} },
+		func(s *v1alpha1.ScheduledMachineStatus) { s.Reclaim.MachineGoneAt = new(metav1.NowMicro()) },
+	},
+	"kill switch": {
+		func(s *v1alpha1.ScheduledMachineStatus) { s.Termination = &v1alpha1.Removal{} },
+		func(s *v1alpha1.ScheduledMachineStatus) { s.Termination.MachineGoneAt = new(metav1.NowMicro()) },
+	},
+}
+
+func TestReconcile_InstallsNoAgentDuringRemoval(t *testing.T) {
+	for name, tt := range removals {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, machineNamed("ws-1", "java"), machineNamed("ws-2", "java"))
+			f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { tt.begin(&sm.Status) })
+			require.NoError(t, f.reconcile())
+			text, label := f.placed("ws-1")
+			require.Empty(t, text+label)
+			_, label = f.placed("ws-2")
+			require.Equal(t, reclaim.LabelAgentEnabled, label, "other machines get their agent")
+		})
+	}
+}
+
 func TestReconcile_SkipsMachineDuringRemoval(t *testing.T) {
-	gone := metav1.NowMicro()
-	for name, tt := range map[string]struct {
-		begin, end func(*v1alpha1.ScheduledMachineStatus)
-	}{
-		"reclaim": {
-			func(s *v1alpha1.ScheduledMachineStatus) { s.Reclaim = &v1alpha1.ReclaimStatus{ID: "1"} },
-			func(s *v1alpha1.ScheduledMachineStatus) { s.Reclaim.MachineGoneAt = &gone },
-		},
-		"kill switch": {
-			func(s *v1alpha1.ScheduledMachineStatus) { s.Termination = &v1alpha1.Removal{} },
-			func(s *v1alpha1.ScheduledMachineStatus) { s.Termination.MachineGoneAt = &gone },
-		},
-	} {
+	for name, tt := range removals {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, machineNamed("ws-1", "java"))
 			require.NoError(t, f.reconcile())
