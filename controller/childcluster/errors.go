@@ -3,10 +3,12 @@ package childcluster
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,6 +26,11 @@ var (
 	ErrNotAnswering = errors.New("the child cluster's API server does not answer")
 	// ErrUntrusted is returned if the server certificate does not match the kubeconfig.
 	ErrUntrusted = errors.New("the certificate of the child cluster's API server is not trusted; check server and certificate-authority-data in the kubeconfig")
+	// ErrExpired is returned if the server certificate has expired or is not valid yet. It also matches
+	// ErrUntrusted.
+	ErrExpired error = &explained{
+		text: errors.New("the certificate of the child cluster's API server has expired or is not valid yet"), cause: ErrUntrusted,
+	}
 	// ErrCredentials is returned if the API server rejects the client certificate or token.
 	ErrCredentials = errors.New("the child cluster rejects the credentials in the kubeconfig; renew them")
 	// ErrTooLarge is returned for a response, or a number of objects, that exceeds the limits. All
@@ -65,7 +72,9 @@ func classify(err error) error {
 	switch {
 	case errors.Is(err, ErrTooLarge):
 		return ErrTooLarge
-	case errors.As(err, &certificate):
+	case errors.As(err, &certificate) && hasExpired(certificate):
+		return ErrExpired
+	case certificate != nil:
 		return ErrUntrusted
 	case apierrors.IsUnauthorized(err), errors.As(err, &alert):
 		return ErrCredentials
@@ -73,6 +82,17 @@ func classify(err error) error {
 		return ErrNotAnswering
 	}
 	return fmt.Errorf("the child cluster's API server rejected the request: %s", http.StatusText(code(err)))
+}
+
+// hasExpired reports whether a certificate of the server is outside its validity period. An expired
+// certificate authority that the server has not sent comes from the kubeconfig, and does not count.
+func hasExpired(err *tls.CertificateVerificationError) bool {
+	var invalid x509.CertificateInvalidError
+	if !errors.As(err, &invalid) || invalid.Reason != x509.Expired {
+		return false
+	}
+	isFromKubeconfig := invalid.Cert != nil && invalid.Cert.IsCA && !slices.ContainsFunc(err.UnverifiedCertificates, invalid.Cert.Equal)
+	return !isFromKubeconfig
 }
 
 func code(err error) int {

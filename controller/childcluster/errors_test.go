@@ -1,14 +1,20 @@
 package childcluster
 
 import (
+	"cmp"
 	"context"
+	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
@@ -46,4 +52,50 @@ func TestExplain_TextIsConstantForOneCause(t *testing.T) {
 		}
 	}
 	require.NoError(t, Explain(nil))
+}
+
+func TestExplain_NamesAnExpiredServerCertificate(t *testing.T) {
+	now := time.Date(2027, 1, 3, 12, 0, 0, 0, time.UTC)
+	valid, expired, early := now.Add(-time.Minute), now.Add(-2*time.Hour), now.Add(time.Minute)
+	for name, tt := range map[string]struct {
+		authority, server time.Time
+		want              string
+	}{
+		"expired":       {valid, expired, "has expired or is not valid yet"},
+		"not valid yet": {valid, early, "has expired or is not valid yet"},
+		"both expired":  {expired, expired, "has expired or is not valid yet"},
+
+		"only the authority in the kubeconfig has expired": {expired, valid, "in the kubeconfig"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			err := Explain(verifyAt(t, now, tt.authority, tt.server))
+			require.ErrorIs(t, err, ErrUntrusted)
+			require.ErrorContains(t, err, tt.want)
+			require.Equal(t, tt.want == "in the kubeconfig", strings.Contains(err.Error(), "kubeconfig"), err)
+			require.EqualError(t, Explain(Explain(verifyAt(t, now.Add(time.Second), tt.authority, tt.server))), err.Error())
+			require.Contains(t, Cause(err), "2027-01-03T12:00:00Z", "the original error is logged")
+		})
+	}
+}
+
+// verifyAt returns the error of a TLS handshake. Each certificate is valid for an hour from its time.
+func verifyAt(t *testing.T, now, authorityFrom, serverFrom time.Time) error {
+	public, private, err := ed25519.GenerateKey(nil)
+	require.NoError(t, err)
+	issue := func(name string, from time.Time, issuer *x509.Certificate) *x509.Certificate {
+		template := &x509.Certificate{
+			Subject: pkix.Name{CommonName: name}, NotBefore: from, NotAfter: from.Add(time.Hour), IsCA: issuer == nil, BasicConstraintsValid: true,
+		}
+		der, err := x509.CreateCertificate(rand.Reader, template, cmp.Or(issuer, template), public, private)
+		require.NoError(t, err)
+		certificate, err := x509.ParseCertificate(der)
+		require.NoError(t, err)
+		return certificate
+	}
+	authority, roots := issue("authority", authorityFrom, nil), x509.NewCertPool()
+	roots.AddCert(authority)
+	server := issue("server", serverFrom, authority)
+	_, err = server.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now})
+	require.Error(t, err)
+	return &tls.CertificateVerificationError{UnverifiedCertificates: []*x509.Certificate{server}, Err: err}
 }
