@@ -40,6 +40,24 @@ func TestFaultOf_IgnoresPodsThatStartOrHaveEnded(t *testing.T) {
 	}
 }
 
+func TestWhyNoneIsReady_NamesAnOutOfMemoryKill(t *testing.T) {
+	const killed, failed = "{terminated: {reason: OOMKilled}}", "{terminated: {reason: Error}}"
+	const outOfMemory, crash = "OOMKilled: kubectl -n n describe pod p", "CrashLoopBackOff: kubectl -n n logs -p p -c a"
+	for status, want := range map[string]string{
+		"state: {waiting: {reason: CrashLoopBackOff}}, lastState: " + killed: outOfMemory,
+		"state: {waiting: {reason: CrashLoopBackOff}}, lastState: " + failed: crash,
+		"state: {waiting: {reason: ImagePullBackOff}}, lastState: " + killed: "ImagePullBackOff: kubectl -n n describe pod p",
+		"restartCount: 3, state: {running: {}}, lastState: " + killed:        outOfMemory,
+		"restartCount: 3, state: " + killed + ", lastState: " + failed:       outOfMemory,
+		"restartCount: 3, state: " + failed + ", lastState: " + killed:       crash,
+		"restartCount: 1, state: {running: {}}, lastState: " + killed:        ": ",
+	} {
+		pod := fromYAML[corev1.Pod](t, "metadata: {namespace: 'n', name: p}, status: {containerStatuses: [{name: a, "+status+"}]}")
+		cause, next := whyNoneIsReady([]corev1.Pod{pod}, time.Time{})
+		require.Equal(t, want, cause+": "+next, status)
+	}
+}
+
 // A real API server only calls an API available if a pod answers for it.
 func TestAggregatedAPIs_WarnBeforeTheLentNodesLeave(t *testing.T) {
 	const available = `{"metadata": {"name": "v1.%s.example.org"}, "spec": {"service": {"namespace": "apis", "name": "%[1]s"}},

@@ -16,6 +16,7 @@ const (
 	// crashLimit is the number of restarts from which a container that is not ready counts as failing.
 	// A reboot of the host causes one.
 	crashLimit = 3
+	crashLoop  = "CrashLoopBackOff"
 )
 
 // fault is why a pod does not work.
@@ -34,10 +35,10 @@ func faultOf(pod *corev1.Pod, now time.Time) (_ fault, found bool) {
 		waiting := cmp.Or(c.State.Waiting, &corev1.ContainerStateWaiting{}).Reason
 		keepsExiting := !c.Ready && c.RestartCount >= crashLimit
 		switch {
-		case !slices.Contains([]string{"", "ContainerCreating", "PodInitializing"}, waiting):
-			return fault{word(c.Name), word(waiting), waiting == "CrashLoopBackOff"}, true
-		case keepsExiting:
-			return fault{word(c.Name), "CrashLoopBackOff", true}, true
+		case !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", crashLoop}, waiting):
+			return fault{container: word(c.Name), reason: word(waiting)}, true
+		case waiting == crashLoop, keepsExiting:
+			return crashOf(&c), true
 		}
 	}
 	since := cmp.Or(podCondition(pod, corev1.PodReady).LastTransitionTime, pod.CreationTimestamp)
@@ -45,6 +46,15 @@ func faultOf(pod *corev1.Pod, now time.Time) (_ fault, found bool) {
 		return fault{}, false
 	}
 	return fault{container: word(pod.Spec.Containers[0].Name), reason: fmt.Sprintf("not ready after %.0f minutes", startLimit.Minutes())}, true
+}
+
+// crashOf returns the fault of a container that keeps exiting. A kill for its memory leaves no trace
+// in its log.
+func crashOf(c *corev1.ContainerStatus) fault {
+	if last := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated); last != nil && last.Reason == "OOMKilled" {
+		return fault{container: word(c.Name), reason: last.Reason}
+	}
+	return fault{container: word(c.Name), reason: crashLoop, crashed: true}
 }
 
 // command returns the arguments of kubectl that show the cause.
