@@ -1,10 +1,19 @@
 package main
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
+	"net/http/httptest"
+	"regexp"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
 // Each part breaks a healthy installation, and repairs it again.
@@ -27,6 +36,8 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 		{"k0s version", k0sVersionDoesNotFit},
 		{"few rights", kubeconfigHasFewRights},
 		{"aggregated API", aggregatedAPIFails},
+		{"the Secret of a RemoteMachine", remoteMachineKeepsItsSecret},
+		{"server certificate", serverCertificateHasExpired},
 	} {
 		require.True(t, t.Run(part.name, func(t *testing.T) {
 			part.run(t, i)
@@ -204,6 +215,29 @@ func aggregatedAPIFails(t *testing.T, i *installation) {
 			`--disable-components=metrics-server.* => on the child cluster: kubectl delete apiservice v1beta1.metrics.k8s.io`)
 	remove(t, i.ChildAdmin, metrics)
 	remove(t, i.Admin, metrics)
+}
+
+func serverCertificateHasExpired(t *testing.T, i *installation) {
+	public, private, err := ed25519.GenerateKey(nil)
+	require.NoError(t, err)
+	template := &x509.Certificate{NotAfter: time.Now().Add(-time.Hour)}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
+	require.NoError(t, err)
+	expired := httptest.NewUnstartedServer(nil)
+	expired.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: private}}}
+	expired.StartTLS()
+	defer expired.Close()
+
+	i.useKubeconfig(t, regexp.MustCompile(`server: \S+`).ReplaceAll(i.Child.Kubeconfig, []byte("server: "+expired.URL)))
+	i.finds(t, `error children: the certificate of the child cluster's API server has expired or is not valid yet \[team-a-child\] => renew .* clocks .*`)
+	i.useKubeconfig(t, i.Child.Kubeconfig)
+}
+
+func TestCheck_WarnsOfACRDThatIsBeingDeleted(t *testing.T) {
+	i := healthyInstallation(t)
+	kubectl(t, i.Management, `-n team-a patch sm ws-1 ws-2 --type=merge -p {"metadata":{"finalizers":["`+v1alpha1.Finalizer+`"]}}`,
+		"delete -k deploy/crds --wait=false", "apply --server-side --force-conflicts -k deploy/crds")
+	i.finds(t, `warning crd: the CRD is being deleted.* apply the manifests again once it is gone \[\] => kubectl get sm -A .*`)
 }
 
 func namespaceTerminates(t *testing.T, i *installation) {

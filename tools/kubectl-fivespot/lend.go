@@ -55,8 +55,8 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 	return errors.Join(err, p.print(list, func(to io.Writer) error { return p.writeLent(to, o, wanted, until) }))
 }
 
-// clusterNotes compares the machines with their child cluster. After a signal it returns at once, even
-// during API discovery, which ignores the context.
+// clusterNotes compares the machines with their child cluster and their Secrets. After a signal it
+// returns at once, even during API discovery, which ignores the context.
 func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) []string {
 	c, err := p.connect(p.config)
 	if err != nil || cmd.Context().Err() != nil {
@@ -70,8 +70,10 @@ func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) []string
 		}
 		machines[i] = *sm
 	}
-	result := make(chan []string, 1)
-	go func() { result <- p.clusterWarnings(cmd, c, machines) }()
+	keys, result := lend.IgnoredKeysOf(lent), make(chan []string, 1)
+	go func() {
+		result <- append(p.clusterWarnings(cmd, c, machines), keyNotes(keys.Compare(cmd.Context(), c, machines[0].Namespace))...)
+	}()
 	select {
 	case notes := <-result:
 		return notes

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
@@ -178,6 +179,25 @@ func (o *lendOptions) keptNotes(machines []*lend.Machine) []string {
 	}
 	return []string{"Note: only --for applies to " + some(names) + ", because existing machines keep their spec; change it with kubectl -n " +
 		machines[0].GetNamespace() + " edit sm NAME --field-manager=5spot, or in Git."}
+}
+
+// keyNotes warns if the keys that were given for existing machines are not in their Secrets.
+func keyNotes(different, missing []string) []string {
+	var faults []string
+	add := func(secrets []string, singular, plural string) {
+		if len(secrets) == 1 {
+			faults = append(faults, "the Secret "+secrets[0]+" "+singular)
+		} else if len(secrets) > 1 {
+			faults = append(faults, "the Secrets "+some(secrets)+" "+plural)
+		}
+	}
+	add(different, "holds a different key", "hold different keys")
+	add(missing, "does not exist", "do not exist")
+	if faults == nil {
+		return nil
+	}
+	return []string{"Warning: lend does not store the SSH key of an existing machine, and " + strings.Join(faults, ", and ") +
+		"; to store it, see " + check.RotationGuide}
 }
 
 // zoneNotes warns if a host gets a time zone that may not be the user's.

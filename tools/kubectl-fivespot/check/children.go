@@ -144,6 +144,8 @@ func (c *Checker) onChild(ctx context.Context, of child, timeout time.Duration, 
 	switch err = childcluster.Explain(err); {
 	case errors.Is(err, childcluster.ErrNotAnswering):
 		return warning("not checked: the API server is unreachable from this computer", "run the check from a network that reaches it")
+	case errors.Is(err, childcluster.ErrExpired):
+		return failure(err.Error(), "renew the certificate, or correct the clocks of this computer and the control plane")
 	case err != nil:
 		return failure(err.Error(), "correct the Secret "+name)
 	}

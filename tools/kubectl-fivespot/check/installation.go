@@ -70,6 +70,10 @@ func (c *Checker) crd(ctx context.Context, served bool) (_ []Finding, installed 
 		}
 		names = append(names, fmt.Sprint(version["name"]))
 	}
+	if crd.GetDeletionTimestamp() != nil {
+		return warning("the CRD is being deleted, and so are all ScheduledMachines; to keep 5-Spot, apply the manifests again once it is gone",
+			"kubectl get sm -A # the CRD waits for these machines"), true
+	}
 	if !slices.Contains(names, "v1beta1") {
 		return warning("the CRD is older than this plugin, and drops newer fields", installManagement), true
 	}

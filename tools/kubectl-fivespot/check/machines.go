@@ -7,13 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -29,7 +26,7 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 		return each(c.machines, func(sm *machine) []Finding { return about(c.withNamespace(check(sm)), c.name(sm.Namespace, sm.Name)) })
 	}
 	report.add("templates", append(every(c.templates), c.K0sVersions(ctx, c.machines).Findings...)...)
-	report.add("ssh-keys", every(func(sm *machine) []Finding { return c.sshKey(ctx, sm) })...)
+	report.add("ssh-keys", every(func(sm *machine) []Finding { return append(c.sshKey(ctx, sm), c.sshKeyInUse(ctx, sm)...) })...)
 	report.add("addresses", c.addresses()...)
 	report.add("hosts", every(func(sm *machine) []Finding { return append(sudo(sm), c.host(ctx, sm)...) })...)
 	joined := c.joinedHosts(ctx)
@@ -76,36 +73,17 @@ func sshOf(sm *machine) (address, secret string) {
 	if err != nil {
 		return "", ""
 	}
+	return loginOf(remote)
+}
+
+// loginOf is sshOf for an infrastructure object.
+func loginOf(remote *unstructured.Unstructured) (address, secret string) {
 	host, port, overSSH := k0smotron.SSHAddress(remote)
 	if !overSSH {
 		return "", ""
 	}
 	secret, _, _ = unstructured.NestedString(remote.Object, "spec", "sshKeyRef", "name")
 	return net.JoinHostPort(inventory.Canonical(host), strconv.Itoa(port)), secret
-}
-
-func (c *Checker) sshKey(ctx context.Context, sm *machine) []Finding {
-	const create = "kubectl create secret generic SECRET --from-file=value=KEY" + inNamespace
-	address, name := sshOf(sm)
-	if address == "" {
-		return nil
-	}
-	if name == "" {
-		return failure("no SSH key Secret is configured", "set spec.infrastructureSpec.spec.sshKeyRef.name")
-	}
-	secret := &corev1.Secret{}
-	switch err := c.Client.Get(ctx, client.ObjectKey{Namespace: sm.Namespace, Name: name}, secret); {
-	case apierrors.IsNotFound(err):
-		return failure("the Secret of sshKeyRef does not exist", create)
-	case err != nil:
-		return unreadable("Secrets", err)
-	case len(secret.Data["value"]) == 0:
-		return failure(`the Secret has no data under the key "value"; delete and recreate it`, create)
-	}
-	if err := inventory.ValidateKey(secret.Data["value"]); err != nil {
-		return failure(err.Error()+", then delete and recreate the Secret", create)
-	}
-	return ok("the Secret has a private key")
 }
 
 func (c *Checker) addresses() []Finding {

@@ -52,3 +52,13 @@ func ValidateKey(key []byte) error {
 	}
 	return errors.New("not an SSH private key; use a key in OpenSSH or PEM format")
 }
+
+// SameKey reports whether two files hold the same private key, whatever their formats and comments.
+func SameKey(a, b []byte) bool {
+	if bytes.Equal(a, b) {
+		return true
+	}
+	first, firstErr := ssh.ParsePrivateKey(a)
+	second, secondErr := ssh.ParsePrivateKey(b)
+	return firstErr == nil && secondErr == nil && bytes.Equal(first.PublicKey().Marshal(), second.PublicKey().Marshal())
+}
