@@ -20,9 +20,9 @@ const (
 	kubeletPort = "10250"
 )
 
-// Listens reports whether a TCP port accepts a connection within a second.
+// Listens reports whether a TCP port accepts a connection within a second after the lookup of its host.
 func Listens(ctx context.Context, address string) bool {
-	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
+	conn, err := dial(ctx, address)
 	if err == nil {
 		conn.Close()
 	}

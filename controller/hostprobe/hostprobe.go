@@ -36,11 +36,11 @@ const (
 	greeting    = "SSH-"
 )
 
-// SSH reports whether the address accepts a connection within a second, and then greets as an SSH
-// server within six. It does not report why there is no answer: tenants choose the address and could
-// scan the network with it.
+// SSH reports whether the address accepts a connection within a second after the lookup of its
+// host, and then greets as an SSH server within six. It does not report why there is no answer:
+// tenants choose the address and could scan the network with it.
 func SSH(ctx context.Context, address string) bool {
-	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
+	conn, err := dial(ctx, address)
 	return err == nil && greets(ctx, conn)
 }
 
