@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -35,14 +36,38 @@ func TestManual_CommandsWork(t *testing.T) {
 		kubectl(t, i.Management, "create namespace team-a", "create -f deploy/samples/scheduledmachine.yaml")
 		require.Contains(t, shell.sh(t, firstCommands(t, "guides/owner.md", "Which programs are listed")), "comm:idea")
 	})
+	t.Run("a rotated and a restored Secret have the new key and their label", func(t *testing.T) {
+		const page, heading = "start/workstation.md", "Rotate an SSH key"
+		const show = `kubectl -n team-b get secret ws-1-ssh -o go-template='{{.data.value | base64decode}} {{.metadata.labels}}'`
+		shell.sh(t, `mkdir .ssh && printf new >.ssh/ws-1-new
+			kubectl create namespace team-b
+			kubectl -n team-b create secret generic ws-1-ssh --from-literal=value=old --dry-run=client -o yaml |
+				kubectl label --local -f - clusterctl.cluster.x-k8s.io/move= -o yaml | kubectl apply -f -`)
+		for _, text := range []string{"patch secret", "label secret"} {
+			shell.sh(t, strings.ReplaceAll(commandsWith(t, page, heading, text), "team-a", "team-b"))
+			require.Equal(t, "new map[clusterctl.cluster.x-k8s.io/move:]", shell.sh(t, show), text)
+			kubectl(t, i.Management, "-n team-b delete secret ws-1-ssh")
+		}
+	})
 }
 
 // firstCommands returns the first block of commands below a heading of the manual.
 func firstCommands(t *testing.T, page, heading string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(controlplane.Root(), "docs", page))
+	return commandsWith(t, page, heading, "")
+}
+
+// commandsWith returns the first block of commands below a heading that contains a text.
+func commandsWith(t *testing.T, page, heading, text string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(controlplane.Root(), "docs", page))
 	require.NoError(t, err)
-	block := regexp.MustCompile("(?s)# " + heading + "\n.*?```sh\n(.*?)```").FindSubmatch(text)
-	require.NotNil(t, block, "%s has no commands below %q", page, heading)
-	return string(block[1])
+	_, section, _ := strings.Cut(string(content), "# "+heading+"\n")
+	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
+		if strings.Contains(block[1], text) {
+			return block[1]
+		}
+	}
+	require.FailNow(t, "no commands", "%s has none with %q below %q", page, text, heading)
+	return ""
 }
