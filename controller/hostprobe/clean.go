@@ -22,7 +22,7 @@ const (
 
 // Listens reports whether a TCP port accepts a connection within a second after the lookup of its host.
 func Listens(ctx context.Context, address string) bool {
-	conn, err := dial(ctx, address)
+	conn, err := dial(ctx, address, lookups)
 	if err == nil {
 		conn.Close()
 	}

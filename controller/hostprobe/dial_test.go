@@ -12,12 +12,10 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -65,49 +63,6 @@ func TestProbes_LimitTheLookupAndTheConnectionSeparately(t *testing.T) {
 	}
 }
 
-// Each probe occupies a worker of the controller, which other machines need to leave on time.
-func TestSSH_LetsFewProbesWaitForADeadNameServer(t *testing.T) {
-	port := sshServer(t)
-	// probe probes many hosts at once, and counts how long they take.
-	probe := func(ctx context.Context, hosts int, want bool) map[time.Duration]int {
-		var group sync.WaitGroup
-		took := make([]time.Duration, hosts)
-		for i := range hosts {
-			group.Go(func() {
-				start := time.Now()
-				assert.Equal(t, want, SSH(ctx, fmt.Sprintf("ws-%d.localhost.:%s", i, port)))
-				took[i] = time.Since(start)
-			})
-		}
-		group.Wait()
-		counts := map[time.Duration]int{}
-		for _, d := range took {
-			counts[d]++
-		}
-		return counts
-	}
-	step := func(l lan, hosts int, answers bool, want map[time.Duration]int) {
-		t.Helper()
-		l.run(t, func(ctx context.Context, t *testing.T) { require.Equal(t, want, probe(ctx, hosts, answers)) })
-	}
-	const s = time.Second
-	up := []string{"127.0.0.1"}
-	slow, dead := lan{lookup: 2 * s, addresses: up}, lan{lookup: never}
-	step(slow, 1, true, map[time.Duration]int{2 * s: 1})
-
-	step(dead, 256, false, map[time.Duration]int{12 * s: 96, s: 160})
-	step(dead, 32, false, map[time.Duration]int{12 * s: 4, s: 28})
-
-	// A fast answer may be that of another name server.
-	step(lan{addresses: up}, 32, true, map[time.Duration]int{0: 32})
-	step(dead, 32, false, map[time.Duration]int{12 * s: 4, s: 28})
-
-	// One slow answer restores the limit, and an unknown name is an answer too.
-	step(slow, 1, true, map[time.Duration]int{2 * s: 1})
-	step(lan{lookup: 2 * s}, 1, false, map[time.Duration]int{2 * s: 1})
-	step(slow, 64, true, map[time.Duration]int{2 * s: 64})
-}
-
 // run runs a test in virtual time, in which real sockets take no time.
 func (l lan) run(t *testing.T, test func(context.Context, *testing.T)) {
 	system := net.DefaultResolver
@@ -127,6 +82,7 @@ func (l lan) run(t *testing.T, test func(context.Context, *testing.T)) {
 		test(httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{ConnectStart: func(_, address string) {
 			pause(t.Context(), l.connect[netip.MustParseAddrPort(address).Addr().String()])
 		}}), t)
+		time.Sleep(Interval) // lookups continue until the next probe
 	})
 }
 

@@ -40,7 +40,14 @@ const (
 // host, and then greets as an SSH server within six. It does not report why there is no answer:
 // tenants choose the address and could scan the network with it.
 func SSH(ctx context.Context, address string) bool {
-	conn, err := dial(ctx, address)
+	conn, err := dial(ctx, address, lookups)
+	return err == nil && greets(ctx, conn)
+}
+
+// SSHOnce is SSH for a caller that does not probe again. It waits for a slow lookup however many
+// others are slow or have failed.
+func SSHOnce(ctx context.Context, address string) bool {
+	conn, err := dial(ctx, address, newSlowLookups())
 	return err == nil && greets(ctx, conn)
 }
 

@@ -72,7 +72,7 @@ func (p *plugin) checker(probe bool) (*check.Checker, error) {
 	}
 	checker := &check.Checker{Client: m, Namespace: m.namespace, Now: p.now()}
 	if probe {
-		checker.Probe = hostprobe.SSH
+		checker.Probe = hostprobe.SSHOnce
 	}
 	checker.API, err = kubernetes.NewForConfig(config)
 	return checker, err
