@@ -53,6 +53,8 @@ func remoteMachineKeepsItsSecret(t *testing.T, i *installation) {
 	put(t, i.Admin, remote("ws-1", "old"))
 	i.finds(t, `error ssh-keys: the RemoteMachine uses the Secret old, which does not exist, .* \[ws-1\] => .*`+rotationGuide)
 	prints(limited, healthy)
+	kubectl(t, i.Management, `patch clusterrole keys --type=json -p [{"op":"replace","path":"/rules","value":[{"apiGroups":["*"],"resources":["scheduledmachines","remotemachines"],"verbs":["get","list"]}]}]`)
+	prints(limited, "warning ssh-keys not checked: no permission to read Secrets (ws-1, ws-2)")
 
 	kubectl(t, i.Management, "-n team-a create secret generic old --from-literal=value=text")
 	i.finds(t, `error ssh-keys: the RemoteMachine uses the Secret old, which has no usable private key.* \[ws-1\] => .*`+rotationGuide)

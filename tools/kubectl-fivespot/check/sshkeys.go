@@ -62,6 +62,8 @@ func (c *Checker) sshKeyInUse(ctx context.Context, sm *machine) []Finding {
 	switch key, err := c.readKey(ctx, sm.Namespace, name); {
 	case apierrors.IsNotFound(err):
 		return failure(uses+", which does not exist, so the host cannot be cleaned", next)
+	case apierrors.IsForbidden(err):
+		return nil // sshKey reports the missing permission
 	case err != nil:
 		return unreadable("Secrets", err)
 	case inventory.ValidateKey(key) != nil:
