@@ -82,7 +82,7 @@ func (l lan) run(t *testing.T, test func(context.Context, *testing.T)) {
 		test(httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{ConnectStart: func(_, address string) {
 			pause(t.Context(), l.connect[netip.MustParseAddrPort(address).Addr().String()])
 		}}), t)
-		time.Sleep(Interval) // lookups continue until the next probe
+		pause(t.Context(), Interval) // lookups continue until the next probe
 	})
 }
 
