@@ -30,7 +30,7 @@ type slowLookups struct {
 	waiting atomic.Int32
 	failing atomic.Bool
 	// resolvable has the names that were answered after their probe had given up. failingLookupLimit
-	// does not apply to them, because dead names could otherwise keep them out for ever.
+	// does not apply to them, because dead names could otherwise always take their place.
 	resolvable *lru.Cache
 }
 
