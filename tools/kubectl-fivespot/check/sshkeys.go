@@ -12,10 +12,11 @@ import (
 
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
 // RotationGuide is the section of the manual that explains how to replace an SSH key.
-const RotationGuide = "docs/start/workstation.md#rotate-an-ssh-key"
+const RotationGuide = lend.RotationGuide
 
 // sshKey checks the Secret in the spec.
 func (c *Checker) sshKey(ctx context.Context, sm *machine) []Finding {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"reflect"
 	"strings"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
 // strict makes an API server with an earlier CRD reject a field instead of dropping it.
@@ -81,11 +81,27 @@ func (m *Machine) provideSecret(ctx context.Context, c client.Client) error {
 	case m.Secret == nil: // using a Secret needs no permission to read it
 		return nil
 	case err != nil:
-		return c.Create(ctx, m.Secret.DeepCopy())
-	case !reflect.DeepEqual(stored.Object["data"], m.Secret.Object["data"]):
-		return fmt.Errorf("the Secret %s holds a different SSH key; delete the Secret, or use it by replacing ssh-key with ssh-secret %[1]s", name)
+		if err := c.Create(ctx, m.Secret.DeepCopy()); !apierrors.IsAlreadyExists(err) {
+			return err
+		}
+		return secretConflict(name, "already exists and could not be read", true)
+	case inventory.SameKey(keyOf(stored), keyOf(m.Secret)):
+		return nil
+	case inventory.ValidateKey(keyOf(stored)) != nil:
+		return secretConflict(name, `has no usable private key under "value"`, false)
 	}
-	return nil
+	return secretConflict(name, "holds a different SSH key", true)
+}
+
+// secretConflict explains how to lend a host whose key cannot be stored. It never advises deleting the
+// Secret: even if no spec names it, the RemoteMachine of a lent host or a pool may.
+func secretConflict(name, state string, mayHaveKey bool) error {
+	var useStored string
+	if mayHaveKey {
+		useStored = "to use the stored key, replace ssh-key with ssh-secret " + name + "; "
+	}
+	return fmt.Errorf("the Secret %s %s, but keep it, because other machines may need it; %s"+
+		"to use the new key, put it in another Secret and name that with ssh-secret: see %s", name, state, useStored, RotationGuide)
 }
 
 // Open opens the schedule of an existing machine until a time.

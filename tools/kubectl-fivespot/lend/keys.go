@@ -15,6 +15,9 @@ import (
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
+// RotationGuide is the section of the manual that explains how to replace an SSH key.
+const RotationGuide = "docs/start/workstation.md#rotate-an-ssh-key"
+
 // parallelReads is the number of Secrets that are read at a time.
 const parallelReads = 16
 
@@ -27,12 +30,17 @@ func IgnoredKeysOf(machines []*Machine) IgnoredKeys {
 	keys := IgnoredKeys{}
 	for _, m := range machines {
 		if name := m.Field(keySecret); m.Exists && m.Secret != nil && name != "" {
-			encoded, _, _ := unstructured.NestedString(m.Secret.Object, "data", "value")
-			key, _ := base64.StdEncoding.DecodeString(encoded) // build has encoded it
-			keys[name] = append(keys[name], key)
+			keys[name] = append(keys[name], keyOf(m.Secret))
 		}
 	}
 	return keys
+}
+
+// keyOf returns the data that k0smotron reads from a Secret.
+func keyOf(secret *unstructured.Unstructured) []byte {
+	encoded, _, _ := unstructured.NestedString(secret.Object, "data", "value")
+	key, _ := base64.StdEncoding.DecodeString(encoded) // build or the API server has encoded it
+	return key
 }
 
 // Compare returns the sorted names of the Secrets that hold another key, and of those that do not
