@@ -24,10 +24,14 @@ type lan struct {
 	// lookup is the time that the name server needs.
 	lookup    time.Duration
 	addresses []string
+	// servfail makes the name server report a failure.
+	servfail bool
 	// connect delays the connections to an address. Only 127.0.0.1 accepts them. A probe that gives
 	// up during such a delay returns at its end.
-	connect map[string]time.Duration
+	connect delays
 }
+
+type delays map[string]time.Duration
 
 // never is longer than every limit of a probe.
 const never = time.Hour
@@ -41,15 +45,15 @@ func TestProbes_LimitTheLookupAndTheConnectionSeparately(t *testing.T) {
 		answers bool
 		limit   time.Duration
 	}{
-		"a slow name server":      {lan{1500 * ms, up, nil}, true, 1500 * ms},
-		"a very slow name server": {lan{11990 * ms, up, nil}, true, 11990 * ms},
-		"a dead name server":      {lan{never, up, nil}, false, 12 * time.Second},
+		"a slow name server":      {lan{lookup: 1500 * ms, addresses: up}, true, 1500 * ms},
+		"a very slow name server": {lan{lookup: 11990 * ms, addresses: up}, true, 11990 * ms},
+		"a dead name server":      {lan{lookup: never, addresses: up}, false, 12 * time.Second},
 		"an unknown name":         {lan{}, false, 0},
-		"a dead IPv6 address":     {lan{0, []string{"::1", "127.0.0.1"}, map[string]time.Duration{"::1": never}}, true, 300 * ms},
-		"a host that is off":      {lan{0, three, map[string]time.Duration{"127.0.0.1": 1010 * ms}}, false, 1010 * ms},
-		"both are slow":           {lan{11500 * ms, three, map[string]time.Duration{"127.0.0.1": 990 * ms}}, true, 12490 * ms},
+		"a dead IPv6 address":     {lan{addresses: []string{"::1", "127.0.0.1"}, connect: delays{"::1": never}}, true, 300 * ms},
+		"a host that is off":      {lan{addresses: three, connect: delays{"127.0.0.1": 1010 * ms}}, false, 1010 * ms},
+		"both are slow":           {lan{lookup: 11500 * ms, addresses: three, connect: delays{"127.0.0.1": 990 * ms}}, true, 12490 * ms},
 
-		"all addresses share one second": {lan{2 * time.Second, three, map[string]time.Duration{"127.0.0.2": 600 * ms, "127.0.0.1": 600 * ms}}, false, 3200 * ms},
+		"all addresses share one second": {lan{lookup: 2 * time.Second, addresses: three, connect: delays{"127.0.0.2": 600 * ms, "127.0.0.1": 600 * ms}}, false, 3200 * ms},
 	} {
 		for probeName, probe := range map[string]func(context.Context, string) bool{"SSH": SSH, "Listens": Listens} {
 			t.Run(probeName+"/"+name, func(t *testing.T) {
@@ -107,6 +111,9 @@ func (l lan) answer(conn net.Conn) {
 	question := query[header : header+bytes.IndexByte(query[header:], 0)+5]
 	kind := question[len(question)-3]
 	reply := slices.Concat(query[:2], []byte{0x85, 0x80, 0, 1, 0, 0, 0, 0, 0, 0}, question)
+	if l.servfail {
+		reply[3] |= 2
+	}
 	for _, address := range l.addresses {
 		if ip := netip.MustParseAddr(address); ip.Is4() == (kind == typeA) {
 			reply[7]++

@@ -72,6 +72,14 @@ func TestSSH_LetsFewProbesWaitForADeadNameServer(t *testing.T) {
 	f.expect(slowLAN(), 0, outcomes{"up after 2s": 64})
 }
 
+// A caching name server answers SERVFAIL when its upstream server is dead.
+func TestSSH_CountsASlowServerFailureAsNoAnswer(t *testing.T) {
+	f := newFleet(t, SSH)
+	failing := lan{lookup: 2 * time.Second, servfail: true}
+	f.expect(failing, 0, outcomes{"off after 2s": 1})
+	f.expect(failing, 0, outcomes{"off after 2s": 4, "off after 1s": 28})
+}
+
 func TestSSH_ReachesASlowNameAmongDeadOnesWithItsSecondProbe(t *testing.T) {
 	f := newFleet(t, SSH)
 	const deadHost = 100
