@@ -31,7 +31,7 @@ import (
 )
 
 // workers is the number of concurrent reconciles. It is high because the check of a host that is
-// off takes one second.
+// off takes one second, in addition to the lookup of its name.
 const workers = 32
 
 // Backoff after errors of the API servers.

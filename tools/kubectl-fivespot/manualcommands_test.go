@@ -43,11 +43,30 @@ func TestManual_CommandsWork(t *testing.T) {
 			kubectl create namespace team-b
 			kubectl -n team-b create secret generic ws-1-ssh --from-literal=value=old --dry-run=client -o yaml |
 				kubectl label --local -f - clusterctl.cluster.x-k8s.io/move= -o yaml | kubectl apply -f -`)
-		for _, text := range []string{"patch secret", "label secret"} {
+		for _, text := range []string{"patch secret", "label secret ws-1-ssh "} {
 			shell.sh(t, strings.ReplaceAll(commandsWith(t, page, heading, text), "team-a", "team-b"))
 			require.Equal(t, "new map[clusterctl.cluster.x-k8s.io/move:]", shell.sh(t, show), text)
 			kubectl(t, i.Management, "-n team-b delete secret ws-1-ssh")
 		}
+	})
+	t.Run("one host gets a new key, whether or not its machine exists", func(t *testing.T) {
+		commands := func(text string) string {
+			return strings.ReplaceAll(commandsWith(t, "start/workstation.md", "Give one host a new key", text), "team-a", "team-c")
+		}
+		lend := func(args string) {
+			_, err := i.run(t, strings.Fields(args)...)
+			require.NoError(t, err)
+		}
+		const show = `kubectl -n team-c get sm -o jsonpath='{.items[*].spec.infrastructureSpec.spec.sshKeyRef.name}'`
+		shell.sh(t, "mkdir -p .ssh && printf new >.ssh/ws-1-new\nkubectl create namespace team-c\n"+commands("create secret"))
+		lend("lend ws-1 -n team-c --address ws-1.example.org --cluster-name child --k0s-version 1.34.1 --ssh-key " + keyFile(t))
+		lend("lend ws-2 -n team-c --address ws-2.example.org --like ws-1")
+
+		shell.sh(t, commands("patch sm"))
+		require.Equal(t, "ws-1-ssh-2 ws-1-ssh", shell.sh(t, show))
+		kubectl(t, i.Management, "-n team-c delete sm ws-1")
+		lend(strings.TrimPrefix(commands("fivespot lend"), "kubectl fivespot"))
+		require.Equal(t, "ws-1-ssh-2 ws-1-ssh", shell.sh(t, show))
 	})
 }
 
