@@ -70,6 +70,7 @@ func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 		"shell syntax in address":   {"", "ws-2 --address=fe80::1%$(id)", "^$", "contains shell syntax"},
 		"underscore in address":     {"", "ws-2 --address=ws_2.test", "^$", `"ws_2.test" has an underscore.*IP address.*manifest`},
 		"underscore in a row":       {"name,ip_address\nws-2,root@_WS2.test:22", "", "^$", `stdin:2: address "_ws2.test" has an underscore`},
+		"underscore in a path":      {"", "ws-2 --address=ws-2.test/home_dir", "^$", "give one DNS name"},
 		"underscore in a zone":      {"", "ws-2 --address=svc_lend@fe80::1%br_0", "address: fe80::1%br_0", "^$"},
 		"login in address":          {"", "ws-2 --address=Lender@ws-2.test", "user: Lender", "^$"},
 		"wildcard entry":            {"", "ws-2 --address=ws-2.test --programs=studio*", `- studio\*`, `Warning: the program "studio\*": .*not as a pattern`},

@@ -144,7 +144,7 @@ func (h Host) validate() error {
 		return fmt.Errorf("name %.80q is not valid; use 1 to 63 letters, digits, '-' and '.', for example ws-1", h.Name)
 	case h.Address == "":
 		return fmt.Errorf("%s has no address; give its IP address or DNS name", h.Name)
-	case !isAddress(h.Address) && strings.Contains(h.Address, "_"):
+	case !isAddress(h.Address) && isAddress(strings.ReplaceAll(h.Address, "_", "x")):
 		return fmt.Errorf("address %.80q has an underscore, which lend does not accept; give the host's IP address, or write a manifest with this DNS name", h.Address)
 	case !isAddress(h.Address):
 		return fmt.Errorf("address %.80q is not valid; give one DNS name, or the IP address of one host without leading zeros", h.Address)
