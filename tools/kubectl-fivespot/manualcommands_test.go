@@ -39,7 +39,7 @@ func TestManual_CommandsWork(t *testing.T) {
 	t.Run("a rotated and a restored Secret have the new key and their label", func(t *testing.T) {
 		const page, heading = "start/workstation.md", "Rotate an SSH key"
 		const show = `kubectl -n team-b get secret ws-1-ssh -o go-template='{{.data.value | base64decode}} {{.metadata.labels}}'`
-		shell.sh(t, `mkdir .ssh && printf new >.ssh/ws-1-new
+		shell.sh(t, `mkdir .ssh && printf new | tee .ssh/ws-1-new >KEY_FILE
 			kubectl create namespace team-b
 			kubectl -n team-b create secret generic ws-1-ssh --from-literal=value=old --dry-run=client -o yaml |
 				kubectl label --local -f - clusterctl.cluster.x-k8s.io/move= -o yaml | kubectl apply -f -`)
