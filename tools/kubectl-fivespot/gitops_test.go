@@ -130,9 +130,10 @@ func documentedChanges(t *testing.T) []string {
 			text, err := os.ReadFile(page)
 			require.NoError(t, err)
 			for _, match := range change.FindAllStringSubmatch(strings.ReplaceAll(string(text), "\\\n", ""), -1) {
-				if !strings.Contains(match[2], "sshKeyRef") { // part of a template too
-					commands.Insert(match[1] + " sm ws-1 " + strings.Join(strings.Fields(match[2]), " "))
+				if strings.Contains(match[2], "sshKeyRef") {
+					continue // this field is always in Git, so the manual says to change it with a commit
 				}
+				commands.Insert(match[1] + " sm ws-1 " + strings.Join(strings.Fields(match[2]), " "))
 			}
 		}
 	}

@@ -70,7 +70,7 @@ func TestLend_AcceptsASecretWithTheSameKey(t *testing.T) {
 	}
 }
 
-// No spec names the Secret here, but a RemoteMachine or a pool may.
+// No ScheduledMachine uses the Secret in this test. A RemoteMachine or a pool could still need it.
 func TestLend_NeverAdvisesDeletingASecret(t *testing.T) {
 	key, other := keyFile(t), secretData{"value": contentOf(t, keyFile(t))}
 	unreadable := interceptor.NewClient(withSecret(other), interceptor.Funcs{

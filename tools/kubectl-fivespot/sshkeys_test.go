@@ -5,7 +5,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -102,9 +101,7 @@ func secret(name string) *corev1.Secret {
 // sameKey returns a file with the same key, but with another comment and with Windows line ends.
 func sameKey(t *testing.T, path string) string {
 	t.Helper()
-	text, err := os.ReadFile(path)
-	require.NoError(t, err)
-	key, err := ssh.ParseRawPrivateKey(text)
+	key, err := ssh.ParseRawPrivateKey(contentOf(t, path))
 	require.NoError(t, err)
 	block, err := ssh.MarshalPrivateKey(key, "another comment")
 	require.NoError(t, err)

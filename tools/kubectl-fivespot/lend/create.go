@@ -93,8 +93,8 @@ func (m *Machine) provideSecret(ctx context.Context, c client.Client) error {
 	return secretConflict(name, "holds a different SSH key", true)
 }
 
-// secretConflict explains how to lend a host whose key cannot be stored. It never advises deleting the
-// Secret: even if no spec names it, the RemoteMachine of a lent host or a pool may.
+// secretConflict returns the error for an existing Secret that prevents storing a new key. It never
+// advises deleting the Secret: even if no ScheduledMachine uses it, a RemoteMachine or a pool may.
 func secretConflict(name, state string, mayHaveKey bool) error {
 	var useStored string
 	if mayHaveKey {
