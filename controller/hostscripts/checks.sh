@@ -136,7 +136,7 @@ LIST
 # check_host refuses if the cluster or its clean-up would take something from the owner.
 check_host() {
   if read_unit || [ -n "$(recorded machine)" ] || owner_has_k0s_controller || worker_runs; then
-    refuse "$OTHER_K0S" "k0s is already installed, by the owner or for another Machine; uninstall it, or correct the address in spec.infrastructureSpec"
+    refuse "$OTHER_K0S" "k0s is already installed, by the owner or for another Machine; check the address in spec.infrastructureSpec, and then ask the owner, because that k0s may be in use and a reset deletes all its data"
   fi
   if [ -n "$(values kubelet-directory)" ] && owner_has_kubernetes; then
     refuse "$OTHER_KUBELET" "another Kubernetes installation uses /var/lib/kubelet; remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"

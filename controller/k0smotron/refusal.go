@@ -63,7 +63,8 @@ func refusals() map[JoinRefusalReason]refusal {
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port. " +
 			"Stop that program, or set --port in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
-			"Remove that k0s, or correct the address in spec.infrastructureSpec"},
+			"Check the address in spec.infrastructureSpec. If it is right, ask the host's owner, " +
+			"because that k0s may be in use, and a reset deletes all its data. See docs/on-call.md#another-k0s-on-the-host"},
 		OtherKubelet: {hostscripts.StatusOtherKubelet, "Another Kubernetes installation on the host uses /var/lib/kubelet. " +
 			"Remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"},
 		ForeignFiles: {hostscripts.StatusForeignFiles, "A directory of k0s on the host contains other files, which the clean-up would delete. " +
@@ -139,7 +140,18 @@ func FailedPast(failureMessage, refusalMessage string) bool {
 		PortInUse, FirewallUntested, FirewallAtRisk, DiskFull, ForeignFiles, OnBattery, ReserveTooLarge, MemoryInUse,
 	}
 	passed := order[:max(0, slices.Index(order, reason))]
-	return slices.ContainsFunc(passed, func(check JoinRefusalReason) bool { return check.Message() == refusalMessage })
+	return slices.ContainsFunc(passed, func(check JoinRefusalReason) bool { return check.Message() == CurrentMessage(refusalMessage) })
+}
+
+// CurrentMessage returns this release's wording for the stored message of a refusal. The condition
+// HostUnfit identifies a refusal only by its message, so each reworded one needs a case here.
+func CurrentMessage(stored string) string {
+	const earlierOtherK0s = "The host already has a k0s that was not installed for this machine. " +
+		"Remove that k0s, or correct the address in spec.infrastructureSpec"
+	if stored == earlierOtherK0s { // from 1.7.0 to 1.7.16
+		return OtherK0s.Message()
+	}
+	return stored
 }
 
 // NeedsPerson reports whether the refusal lasts until the host or the spec is corrected. The other

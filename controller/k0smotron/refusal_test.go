@@ -32,3 +32,11 @@ func TestJoinRefusal_NamesOneCauseAndWhoEndsIt(t *testing.T) {
 	require.True(t, HostNotWritable.NeedsPerson())
 	require.False(t, JoinRefusalReason("").NeedsPerson())
 }
+
+func TestFailedPast_RecognizesTheMessageOfEarlierReleases(t *testing.T) {
+	const stored = "The host already has a k0s that was not installed for this machine. " +
+		"Remove that k0s, or correct the address in spec.infrastructureSpec"
+	for status, past := range map[int]bool{75: false, 109: false, 103: true, 110: true} {
+		require.Equal(t, past, FailedPast("Process exited with status "+strconv.Itoa(status), stored), status)
+	}
+}

@@ -31,6 +31,9 @@ func (r *Reconciler) readAddressChange(_ context.Context, s *scope) (wait, error
 // schedule, because a host may suspend each night before an alert has fired.
 func (s *scope) setHostUnfit() {
 	const kind = v1alpha1.ConditionHostUnfit
+	if stored := meta.FindStatusCondition(s.sm.Status.Conditions, kind); stored != nil {
+		stored.Message = k0smotron.CurrentMessage(stored.Message)
+	}
 	conditions, known := &s.sm.Status.Conditions, s.condition(kind)
 	accepted := s.machine != nil && isSetUp(s.machine)
 	switch {
