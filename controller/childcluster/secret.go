@@ -54,11 +54,12 @@ func (c *Cache) kubeconfig(ctx context.Context, key ClusterKey) ([]byte, error) 
 	err := c.secrets.Get(ctx, name, secret)
 	switch {
 	case apierrors.IsNotFound(err):
-		return nil, &secretError{fmt.Sprintf("secret %s does not exist; Cluster API writes it when the control plane is up", name)}
+		return nil, &secretError{fmt.Sprintf("secret %s does not exist or is not of type %s; Cluster API writes it when the control plane is up. "+
+			"If you have created it yourself, name it in spec.kubeconfigSecretRef", name, SecretType)}
 	case err != nil:
 		return nil, fmt.Errorf("reading secret %s: %w", name, err)
 	case secret.Type != SecretType:
-		return nil, &secretError{fmt.Sprintf("secret %s has type %q, not %s; delete it if Cluster API did not create it", name, secret.Type, SecretType)}
+		return nil, &secretError{fmt.Sprintf("secret %s has type %q, not %s; keep it, and name it in spec.kubeconfigSecretRef", name, secret.Type, SecretType)}
 	case len(secret.Data[SecretKey]) == 0:
 		return nil, &secretError{fmt.Sprintf("secret %s has no data under the key %q", name, SecretKey)}
 	}

@@ -48,9 +48,8 @@ func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (rea
 			"switch it on, or correct its address in spec.infrastructureSpec", address)
 	case h.Kubelet != nil && port == sshPort && h.Kubelet(ctx, net.JoinHostPort(host, kubeletPort)):
 		return v1alpha1.ReasonKubeletRuns, fmt.Sprintf("A kubelet still runs on host %s after its clean-up: "+
-			"if that lasts for minutes, check k0smotron's log for SSH errors. "+
-			"As a last resort, run sudo /usr/local/bin/k0s stop and sudo /usr/local/bin/k0s reset on the host (adjust the path if you set k0sInstallDir); "+
-			"ask its owner first, because the reset can delete network namespaces and users such as etcd", host)
+			"if that lasts for minutes, check k0smotron's log for SSH errors. The kubelet may also be the owner's own, or belong to another loan. "+
+			"Ask the owner before you reset k0s, which deletes all its data. See docs/on-call.md#kubeletruns", host)
 	}
 	return "", ""
 }

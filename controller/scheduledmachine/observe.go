@@ -84,12 +84,14 @@ func (r *Reconciler) readRestoredMachine(ctx context.Context, s *scope, machine 
 		return err
 	}
 	return &Fault{Reason: v1alpha1.ReasonNameTaken, Message: fmt.Sprintf("Machine %s was created for an earlier ScheduledMachine with this name, "+
-		"but its bootstrap or infrastructure object was not. To replace it: kubectl -n %s delete machine %s", s.sm.Name, s.sm.Namespace, s.sm.Name)}
+		"but its bootstrap or infrastructure object was not. Deleting the Machine also deletes those objects and resets their host, "+
+		"so ask the person who created them. To replace it: kubectl -n %s delete machine %s", s.sm.Name, s.sm.Namespace, s.sm.Name)}
 }
 
 func foreign(kind string, sm *v1alpha1.ScheduledMachine) error {
 	return &Fault{Reason: v1alpha1.ReasonNameTaken, Message: fmt.Sprintf(
-		"%s %s exists and does not belong to this ScheduledMachine; rename the ScheduledMachine or delete that object", kind, key(sm))}
+		"%s %s exists and does not belong to this ScheduledMachine; recreate the ScheduledMachine under another name. "+
+			"Keep that %[1]s, because deleting it can remove a host from its cluster and reset that host", kind, key(sm))}
 }
 
 // readNode reads the Machine's Node, and sets the conditions ChildClusterReachable and
