@@ -46,10 +46,15 @@ func Read(from io.Reader, path string, defaults, columns map[string]string) (Inv
 	for _, separator := range ",;\t| " {
 		f := &file{path: path, defaults: defaults, rows: csv.NewReader(strings.NewReader(text))}
 		f.rows.Comma, f.rows.FieldsPerRecord, f.rows.LazyQuotes, f.rows.TrimLeadingSpace = separator, -1, true, separator != '\t'
+		var above []row
 		for range maxTitleRows {
 			if f.header = parseHeader(f.next(), columns); f.header.missing == nil {
 				err := f.readRows()
+				f.Notes = append(f.notesAbove(above), f.Notes...)
 				return f.Inventory, err
+			}
+			if len(f.header.cells) > 0 {
+				above = append(above, row{f.origin(), f.header.cells})
 			}
 			if f.header.isCloserThan(closest) {
 				closest = f.header

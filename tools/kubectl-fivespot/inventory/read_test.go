@@ -1,6 +1,9 @@
 package inventory
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,5 +80,28 @@ func TestRead_NamesLineAndRemedy(t *testing.T) {
 	} {
 		_, err := Read(strings.NewReader(text), "hosts.csv", nil, nil)
 		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestRead_NotesHostsAboveTheHeader(t *testing.T) {
+	const skipped = "hosts.csv:%d: %s skipped, because it is above the header; move the header to the top"
+	for text, want := range map[string]map[int]string{
+		"desk-1,192.0.2.23\nlab-1,lab-1.test\nname,address\nws-1,192.0.2.21":       {1: "desk-1", 2: "lab-1"},
+		"Floor 2;\r\n\r\n\"DESK\"; root@[2001:db8::1]:22\r\nName;IP\r\nws-1;ws-1": {3: "desk"},
+		"192.0.2.23\tdesk-1\tno port\nip\tname\tport\n192.0.2.21\tws-1\t22":        {1: "desk-1"},
+		"alice alice\ndesk-1 pc23\nname address\nws-1 192.0.2.21":                  {1: "alice", 2: "desk-1"},
+		"alice,saturn\nname,address\nzoe,jupiter":                                  {1: "alice"},
+
+		"Lab workstations\nExported 2026-12-01\n# ws-0 192.0.2.9\nname address\nws-1 ws-1":  {},
+		"sep=,\nInventory,Q4\nOwner,IT\nName server,192.0.2.53\n,\nname,address\nws-1,pc21": {},
+	} {
+		found, err := Read(strings.NewReader(text), "hosts.csv", nil, nil)
+		require.NoError(t, err, text)
+		require.Len(t, found.Hosts, 1, text)
+		var notes []string
+		for _, line := range slices.Sorted(maps.Keys(want)) {
+			notes = append(notes, fmt.Sprintf(skipped, line, want[line]))
+		}
+		require.Equal(t, notes, found.Notes, text)
 	}
 }
