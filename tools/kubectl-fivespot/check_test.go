@@ -37,6 +37,8 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 		{"few rights", kubeconfigHasFewRights},
 		{"aggregated API", aggregatedAPIFails},
 		{"the Secret of a RemoteMachine", remoteMachineKeepsItsSecret},
+		{"unusable Secrets", secretsAreUnusable},
+		{"the child's manifests", childLacksItsManifests},
 		{"server certificate", serverCertificateHasExpired},
 	} {
 		require.True(t, t.Run(part.name, func(t *testing.T) {
@@ -212,9 +214,12 @@ func aggregatedAPIFails(t *testing.T, i *installation) {
 	put(t, i.Admin, metrics)
 	i.finds(t, `warning namespaces: no namespace of the management cluster can be deleted.* => kubectl describe apiservice v1beta1.metrics.k8s.io`,
 		`warning namespaces: no namespace of cluster team-a-child can be deleted, because the API v1beta1.metrics.k8s.io does not answer \(ServiceNotFound\).*`+
-			`--disable-components=metrics-server.* => on the child cluster: kubectl delete apiservice v1beta1.metrics.k8s.io`)
-	remove(t, i.ChildAdmin, metrics)
+			`--disable-components=metrics-server.* => on the child cluster: kubectl describe apiservice v1beta1.metrics.k8s.io`)
 	remove(t, i.Admin, metrics)
+
+	kubectl(t, i.Child, `patch apiservice v1beta1.metrics.k8s.io --type=merge -p {"spec":{"service":{"namespace":"monitoring"}}}`)
+	i.finds(t, `warning namespaces: .*; run it on a worker that is never lent, or ask .* => on the child cluster: kubectl describe apiservice v1beta1.metrics.k8s.io`)
+	remove(t, i.ChildAdmin, metrics)
 }
 
 func serverCertificateHasExpired(t *testing.T, i *installation) {

@@ -80,7 +80,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	out, err := fivespot("lend", "ws-1", "--address", host.Addr().String(), "--ssh-key", key, "--for", "1h")
 	require.NoError(t, err)
 	require.Contains(t, out, "created; joins now")
-	require.Regexp(t, "Warning: cluster child: Pod Security is not enforced.*first label the namespaces.*install-pod-security", s.stderr.String())
+	require.Regexp(t, "Warning: cluster child: Pod Security is not enforced.*first label the namespaces.*install-pod-security.yaml --kubeconfig CHILD\n", s.stderr.String())
 	kubectl("apply --server-side -k deploy/admission/pod-security")
 	sm := s.stored(t, "lab")
 	require.Equal(t, "child", sm.Spec.ClusterName)

@@ -161,14 +161,17 @@ func (i *installation) useKubeconfig(t *testing.T, kubeconfig []byte) {
 }
 
 // withoutKubeconfig requires that each command for the management cluster has the flag --kubeconfig
-// of the check, and that none for a child cluster has it. It returns the text without the flag.
+// of the check, and that each for a child cluster ends with a placeholder instead. It returns the text
+// without either.
 func (s *server) withoutKubeconfig(t require.TestingT, text string) string {
-	flag := " --kubeconfig=" + s.owner
+	flag, placeholder := " --kubeconfig="+s.owner, " --kubeconfig CHILD"
 	for line := range strings.Lines(text) {
-		isForManagement := strings.Contains(line, "kubectl ") && !strings.Contains(line, "on the child cluster: ")
+		isForChild := strings.Contains(line, "on the child cluster: ")
+		isForManagement := strings.Contains(line, "kubectl ") && !isForChild
+		require.Equal(t, isForChild, strings.HasSuffix(strings.TrimSpace(line), placeholder), line)
 		require.Equal(t, isForManagement || strings.Contains(line, "clusterctl "), strings.Contains(line, flag), line)
 	}
-	return strings.ReplaceAll(text, flag, "")
+	return strings.NewReplacer(flag, "", placeholder, "").Replace(text)
 }
 
 // finds requires that the findings other than ok match the patterns one by one, as "level check:

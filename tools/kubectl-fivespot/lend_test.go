@@ -117,8 +117,8 @@ func TestLend_CreatesNothingAfterMistakeOrDryRun(t *testing.T) {
 	for args, want := range map[string]string{
 		from("ws-3,WS-1.test."):                       ":3: ws-3 has the same address as ws-1 (ws-1.test:2222)",
 		from("ws-3,ws-2.test"):                        ":3: ws-3 has the same address as ws-2 (ws-2.test:2222)",
-		from("WS-2,ws-3.test"):                        ":3: ws-2 is listed twice",
-		from("ws-1,ws-3.test"):                        ":3: ws-1 exists with the address",
+		from("WS-2,ws-3.test"):                        ":3: ws-2 is listed twice; remove one row, or rename it if it is another host",
+		from("ws-1,ws-3.test"):                        ":3: ws-1 exists with the address ws-1.test:2222; if this is another host, choose",
 		from("") + " --ssh-secret=typo":               "the Secret typo of ws-2 does not exist",
 		from("") + " --ssh-key=" + file(t, "a diary"): "not an SSH private key",
 		from("") + " --user=admin":                    "use --ssh-user",

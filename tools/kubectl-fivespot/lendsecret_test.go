@@ -95,7 +95,7 @@ func TestLend_NeverAdvisesDeletingASecret(t *testing.T) {
 				_, err := run(t, tt.api, args...)
 				require.ErrorContains(t, err, "other machines may need it")
 				require.Regexp(t, tt.want, err.Error())
-				require.Regexp(t, "another Secret.*ssh-secret.*"+rotationGuide, err.Error())
+				require.Regexp(t, "another Secret.*ssh-secret.*"+newKeyGuide, err.Error())
 				require.NotRegexp(t, "(?i)\\bdelet|"+tt.omit, err.Error())
 			}
 			var machines v1alpha1.ScheduledMachineList
@@ -104,4 +104,19 @@ func TestLend_NeverAdvisesDeletingASecret(t *testing.T) {
 			require.Equal(t, before, secrets(t, tt.api))
 		})
 	}
+}
+
+func TestLend_ReportsWhyASecretCannotBeCreated(t *testing.T) {
+	overQuota := apierrors.NewForbidden(corev1.Resource("secrets"), "ws-1-ssh", errors.New("exceeded quota"))
+	api := interceptor.NewClient(newAPI(), interceptor.Funcs{
+		Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {
+			if object.GetObjectKind().GroupVersionKind().Kind == "Secret" {
+				return overQuota
+			}
+			return c.Create(ctx, object, options...)
+		},
+	})
+	_, err := run(t, api, waysToGive(t, keyFile(t))[0]...)
+	require.ErrorIs(t, err, overQuota)
+	require.NotContains(t, err.Error(), "already exists")
 }

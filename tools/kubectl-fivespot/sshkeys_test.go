@@ -20,7 +20,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-const rotationGuide = "docs/start/workstation.md#rotate-an-ssh-key"
+const (
+	rotationGuide = "docs/start/workstation.md#rotate-an-ssh-key"
+	newKeyGuide   = "docs/start/workstation.md#give-one-host-a-new-key"
+)
 
 // remoteMachineKeepsItsSecret is a part of TestCheck_ReportsWhatRuns. The spec names the Secret "key".
 func remoteMachineKeepsItsSecret(t *testing.T, i *installation) {

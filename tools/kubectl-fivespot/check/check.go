@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -21,7 +22,7 @@ import (
 
 const (
 	installManagement = "kubectl apply --server-side -f install-management.yaml"
-	installChild      = forChild + "kubectl apply --server-side -f install-child.yaml"
+	installChild      = forChild + "kubectl apply --server-side -f install-child.yaml" + childKubeconfig
 	// parallelChecks is the number of machines or clusters that are checked at a time.
 	parallelChecks = 64
 )
@@ -39,6 +40,9 @@ type Checker struct {
 
 	machines    []v1alpha1.ScheduledMachine
 	controllers []appsv1.Deployment
+	// capiMachines are the Machines of Cluster API, and capiMachinesErr is the error of listing them.
+	capiMachines    []unstructured.Unstructured
+	capiMachinesErr error
 }
 
 // Run runs all checks that apply to the state of the cluster.
@@ -49,6 +53,8 @@ func (c *Checker) Run(ctx context.Context) Report {
 		report.add("kubernetes", failure(err.Error(), "choose the management cluster with --context or --kubeconfig")...)
 		return report
 	}
+	// Machines are listed first, or one that is lent during the check would seem to be an orphan.
+	c.capiMachines, c.capiMachinesErr = c.listOfCAPI(ctx, "Machine")
 	var list v1alpha1.ScheduledMachineList
 	err = c.Client.List(ctx, &list, client.InNamespace(c.Namespace))
 	c.machines = list.Items
@@ -61,6 +67,9 @@ func (c *Checker) Run(ctx context.Context) Report {
 	if !installed {
 		report.add("rights", c.rightsToInstall(ctx)...)
 		c.addChildren(ctx, &report)
+		if !c.servesScheduledMachines() {
+			report.add("machines", c.orphans()...)
+		}
 		return report
 	}
 	report.add("controller", c.controller(ctx)...)
@@ -77,7 +86,7 @@ func (c *Checker) checkMachines(ctx context.Context, report *Report, listErr err
 	case listErr != nil:
 		report.add("machines", unreadable("ScheduledMachines", listErr)...)
 	case len(c.machines) == 0:
-		report.add("machines", Finding{Level: OK, Message: "none in " + c.place(), Next: "kubectl fivespot lend --help"})
+		report.add("machines", append(c.orphans(), Finding{Level: OK, Message: "none in " + c.place(), Next: "kubectl fivespot lend --help"})...)
 	default:
 		report.add("k0smotron", c.k0smotron(ctx)...)
 		c.fleet(ctx, report)

@@ -136,7 +136,8 @@ func (c *Checker) onChild(ctx context.Context, of child, timeout time.Duration, 
 	case err != nil:
 		return unreadable("kubeconfig Secrets", err)
 	case of.reference.Name == "" && secret.Type != childcluster.SecretType:
-		return failure("the Secret "+name+" does not have the type "+childcluster.SecretType, "delete it if Cluster API did not create it")
+		return failure("the Secret "+name+" does not have the type "+childcluster.SecretType,
+			"keep the Secret, and name it in spec.kubeconfigSecretRef of the cluster's ScheduledMachines")
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -177,7 +178,8 @@ func inspectChild(ctx context.Context, api kubernetes.Interface, lent []string) 
 	case apierrors.IsNotFound(err):
 		return slices.Concat(found, warning("the agent is not installed", installChild), podSecurity(ctx, api)), nil
 	case apierrors.IsForbidden(err):
-		return warning("not checked: the kubeconfig has no permission to read DaemonSets", forChild+"kubectl -n 5spot-system get daemonsets"), nil
+		return warning("not checked: the kubeconfig has no permission to read DaemonSets",
+			forChild+"kubectl -n 5spot-system get daemonsets"+childKubeconfig), nil
 	case err != nil:
 		return nil, err
 	}

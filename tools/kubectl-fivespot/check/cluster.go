@@ -27,7 +27,7 @@ func (c cluster) command(text string) string {
 	if c.child == "" {
 		return text
 	}
-	return forChild + text
+	return forChild + text + childKubeconfig
 }
 
 // unchecked takes into account that the rights on a child cluster are not the user's.

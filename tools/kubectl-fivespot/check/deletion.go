@@ -64,7 +64,7 @@ func (c cluster) aggregatedAPIs(ctx context.Context) (found []Finding) {
 		if s.Spec.Service == nil || available == nil {
 			continue
 		}
-		remedy, next := c.remedyFor(s)
+		remedy, next := c.remedyFor(s), c.command("kubectl describe apiservice "+name)
 		if available.Status != metav1.ConditionTrue {
 			found = append(found, warning(fmt.Sprintf("no namespace of %s can be deleted, because the API %s does not answer (%s); %s",
 				c.title(), name, word(available.Reason), remedy), next)...)
@@ -84,16 +84,16 @@ func (c cluster) runsOnlyOnLentNodes(ctx context.Context, s apiService) bool {
 	return err == nil && !elsewhere
 }
 
-func (c cluster) remedyFor(s apiService) (remedy, next string) {
-	name := word(s.Metadata.Name)
-	next = c.command("kubectl delete apiservice " + name)
+func (c cluster) remedyFor(s apiService) string {
+	const orRemove = ", or ask the team that installed it whether it is still needed"
 	switch {
 	case c.child == "":
-		return "repair its pods, or delete the APIService", "kubectl describe apiservice " + name
+		return "repair its pods" + orRemove
 	case s.Spec.Service.Namespace == metav1.NamespaceSystem && s.Spec.Service.Name == "metrics-server":
-		return "add a worker that is never lent, or start k0s with --disable-components=metrics-server and delete the APIService", next
+		return "add a worker that is never lent, or ask the cluster's administrator to start k0s with " +
+			"--disable-components=metrics-server and delete the APIService, which stops pod autoscaling"
 	}
-	return "run it on a worker that is never lent, or delete the APIService", next
+	return "run it on a worker that is never lent" + orRemove
 }
 
 // listAPIServices leaves out the built-in APIs and those of CRDs. Its pages are small, because a child

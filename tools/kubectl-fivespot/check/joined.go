@@ -17,10 +17,7 @@ import (
 // joinedHosts returns a check for lent hosts that lack a protection of their spec. These fields apply
 // from the next join, and a controller ignores those that are newer than itself.
 func (c *Checker) joinedHosts(ctx context.Context) func(*machine) []Finding {
-	if !slices.ContainsFunc(c.machines, func(sm machine) bool { return sm.Status.NodeRef != nil }) {
-		return func(*machine) []Finding { return nil }
-	}
-	list, err := c.listOfCAPI(ctx, "Machine")
+	list, err := c.capiMachines, c.capiMachinesErr
 	byName := map[client.ObjectKey]*unstructured.Unstructured{}
 	for i := range list {
 		byName[client.ObjectKeyFromObject(&list[i])] = &list[i]

@@ -33,7 +33,7 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 	report.add("isolation", every(func(sm *machine) []Finding { return append(isolation(sm), joined(sm)...) })...)
 	report.add("networking", every(networking)...)
 	report.add("waking", every(waking)...)
-	report.add("machines", every(c.progress)...)
+	report.add("machines", append(every(c.progress), c.orphans()...)...)
 	report.add("agents", every(c.agent)...)
 }
 

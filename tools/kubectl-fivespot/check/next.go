@@ -6,8 +6,12 @@ import (
 	"strings"
 )
 
-// forChild begins a command for a child cluster.
-const forChild = "on the child cluster: "
+// forChild begins a command for a child cluster, and childKubeconfig ends it. The placeholder makes the
+// command fail as printed, because the user's context is the management cluster.
+const (
+	forChild        = "on the child cluster: "
+	childKubeconfig = " --kubeconfig CHILD"
+)
 
 // inNamespace ends a command for a machine. With -A it remains a placeholder, because one finding
 // can cover several namespaces.

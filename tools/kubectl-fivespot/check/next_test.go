@@ -21,7 +21,7 @@ func TestWithFlags_ChangesOnlyCommandsForTheManagementCluster(t *testing.T) {
 		"clusterctl init --bootstrap k":                   "clusterctl init --kubeconfig=/k --kubeconfig-context=lab --bootstrap k",
 		"wait: clusterctl describe cluster":               "wait: clusterctl describe cluster --kubeconfig=/k --kubeconfig-context=lab",
 		installChild:                                      installChild,
-		cluster{child: "c"}.command("kubectl delete pod"): "on the child cluster: kubectl delete pod",
+		cluster{child: "c"}.command("kubectl delete pod"): "on the child cluster: kubectl delete pod --kubeconfig CHILD",
 		"install kubectl-fivespot":                        "install kubectl-fivespot",
 	} {
 		require.Equal(t, want, nextWith(next, Flag{"kubeconfig", "/k"}, Flag{"context", "lab"}, Flag{"user", "me"}))

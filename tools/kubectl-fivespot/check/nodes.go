@@ -126,7 +126,8 @@ func (c cluster) firewall(sm *machine, n node, pods []corev1.Pod) []Finding {
 		case pod.Annotations["k8s.v1.cni.cncf.io/networks"] != "":
 			return warning("pods of "+c.title()+" have a second network from Multus"+effect, "keep such pods off lent Nodes"+orDedicated(sm))
 		case !n.hasAddress(pod.Status.PodIP):
-			return forExample(warning("pods of "+c.title()+" are outside kube-router's network"+effect+"; see sudo journalctl -t 5spot-protect on the host",
+			return forExample(warning("pods of "+c.title()+" are outside kube-router's network"+effect+"; see sudo journalctl -t 5spot-protect on the host; "+
+				"deleting a pod ends its work, so ask the team that runs it first",
 				c.command("kubectl -n "+word(pod.Namespace)+" delete pod "+word(pod.Name))))
 		}
 	}

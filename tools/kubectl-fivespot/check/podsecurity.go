@@ -10,7 +10,7 @@ import (
 )
 
 const enforcePodSecurity = "first label the namespaces of your workloads, including default, or their new pods are rejected " +
-	"(SECURITY.md#pods-are-not-root-on-workstations); then, " + forChild + "kubectl apply --server-side -f install-pod-security.yaml"
+	"(SECURITY.md#pods-are-not-root-on-workstations); then, " + forChild + "kubectl apply --server-side -f install-pod-security.yaml" + childKubeconfig
 
 // podSecurity returns nothing if a child cluster refuses pods in namespaces without Pod Security.
 func podSecurity(ctx context.Context, api kubernetes.Interface) []Finding {

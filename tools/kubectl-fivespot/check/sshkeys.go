@@ -21,6 +21,7 @@ const RotationGuide = lend.RotationGuide
 // sshKey checks the Secret in the spec.
 func (c *Checker) sshKey(ctx context.Context, sm *machine) []Finding {
 	const create = "kubectl create secret generic SECRET --from-file=value=KEY" + inNamespace
+	const replace = "keep the Secret, which may still be needed; correct sshKeyRef, or put a private key in a new Secret: see " + lend.NewKeyGuide
 	address, name := sshOf(sm)
 	if address == "" {
 		return nil
@@ -35,10 +36,10 @@ func (c *Checker) sshKey(ctx context.Context, sm *machine) []Finding {
 	case err != nil:
 		return unreadable("Secrets", err)
 	case len(key) == 0:
-		return failure(`the Secret has no data under the key "value"; delete and recreate it`, create)
+		return failure("the Secret "+word(name)+` has no data under the key "value"`, replace)
 	}
 	if err := inventory.ValidateKey(key); err != nil {
-		return failure(err.Error()+", then delete and recreate the Secret", create)
+		return failure("the Secret "+word(name)+" has no usable key: "+err.Error(), replace)
 	}
 	return ok("the Secret has a private key")
 }

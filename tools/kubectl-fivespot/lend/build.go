@@ -62,7 +62,7 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%s%w", host.Origin, err))
 		case names[host.Name]:
-			errs = append(errs, fmt.Errorf("%s%s is listed twice; remove or rename one", host.Origin, host.Name))
+			errs = append(errs, fmt.Errorf("%s%s is listed twice; remove one row, or rename it if it is another host", host.Origin, host.Name))
 		case endpoints[machine.endpoint()] != "":
 			errs = append(errs, fmt.Errorf("%s%w", host.Origin, machine.sameAddress(endpoints[machine.endpoint()])))
 		case host.Wake != nil && cards[host.Wake.MACAddress] != "":

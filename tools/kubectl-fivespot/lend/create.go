@@ -45,7 +45,8 @@ func Validate(ctx context.Context, c client.Client, namespace string, machines [
 		case exists && stored.endpoint() == m.endpoint():
 			m.Model, m.Exists = stored, true
 		case exists:
-			err = fmt.Errorf("%s exists with the address %s; choose another name, or change it with kubectl -n %s edit sm %[1]s --field-manager=5spot, or in Git",
+			err = fmt.Errorf("%s exists with the address %s; if this is another host, choose another name; "+
+				"if it is the same host, give that address, or change it with kubectl -n %s edit sm %[1]s --field-manager=5spot, or in Git",
 				m.GetName(), stored.endpoint(), m.GetNamespace())
 		case addressInUse && byName[other].GetDeletionTimestamp() != nil:
 			err = fmt.Errorf("%s has the same address as %s, which is being deleted; wait until %[2]s is gone", m.GetName(), other)
@@ -101,7 +102,7 @@ func secretConflict(name, state string, mayHaveKey bool) error {
 		useStored = "to use the stored key, replace ssh-key with ssh-secret " + name + "; "
 	}
 	return fmt.Errorf("the Secret %s %s, but keep it, because other machines may need it; %s"+
-		"to use the new key, put it in another Secret and name that with ssh-secret: see %s", name, state, useStored, RotationGuide)
+		"to use the new key, put it in another Secret and name that with ssh-secret: see %s", name, state, useStored, NewKeyGuide)
 }
 
 // Open opens the schedule of an existing machine until a time.

@@ -18,6 +18,9 @@ import (
 // RotationGuide is the section of the manual that explains how to replace an SSH key.
 const RotationGuide = "docs/start/workstation.md#rotate-an-ssh-key"
 
+// NewKeyGuide is the section that explains how to give a host a new Secret, without changing the old one.
+const NewKeyGuide = "docs/start/workstation.md#give-one-host-a-new-key"
+
 // parallelReads is the number of Secrets that are read at a time.
 const parallelReads = 16
 
