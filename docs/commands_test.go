@@ -89,3 +89,18 @@ func TestGoInstall_LinksTheAgentStatically(t *testing.T) {
 	defer agent.Close()
 	require.Nil(t, agent.Section(".interp"), "the agent needs a dynamic loader")
 }
+
+// The shell's context is the management cluster, which would accept a child cluster's manifests.
+func TestCommands_NameTheClusterForAChildsManifests(t *testing.T) {
+	command := regexp.MustCompile("kubectl [^`\n]*-[fk] (install-child|install-pod-security|deploy/node-agent|deploy/admission/(child|pod-security))[^`\n]*")
+	commands := 0
+	for _, file := range append(pages(t), sources(t, "../deploy/*/*.yaml", "../deploy/*/*/*.yaml")...) {
+		for _, found := range command.FindAllString(readWhole(t, file), -1) {
+			if !strings.Contains(found, "clusterresourceset") { // which is for the management cluster
+				commands++
+				assert.Regexp(t, "--kubeconfig|--context", found, file)
+			}
+		}
+	}
+	require.Greater(t, commands, 10)
+}

@@ -1,6 +1,6 @@
-# Installs the reclaim agent on the opted-in nodes of a child cluster. Run on the child:
-#   kubectl apply --server-side -k deploy/node-agent
-#   kubectl delete -k deploy/node-agent    # also uninstalls the agent on every host
+# Installs the reclaim agent on the opted-in nodes of a child cluster. CHILD is its kubeconfig file:
+#   kubectl apply --server-side -k deploy/node-agent --kubeconfig CHILD
+#   kubectl delete -k deploy/node-agent --kubeconfig CHILD   # also uninstalls the agent on every host
 # The controller on the management cluster creates the label and the ConfigMap of each node.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,6 +1,6 @@
 # A child cluster without workers, for the tutorial. Its control plane runs in pods of the management
-# cluster, and the workstations connect to it through node ports. While machines are lent, do not
-# run `kubectl delete -f` on this file: that deletes the SSH keys before the hosts are cleaned.
+# cluster, and the workstations connect to it through node ports. Do not run `kubectl delete -f`
+# on this file: that deletes the whole namespace, and the SSH keys before the hosts are cleaned.
 apiVersion: v1
 kind: Namespace
 metadata:

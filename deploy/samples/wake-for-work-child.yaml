@@ -1,5 +1,5 @@
 # The account that the CronJob in wake-for-work.yaml uses to list pods. Set the namespace of your
-# workloads, and apply this file to the child cluster. See docs/guides/wake-on-demand.md.
+# workloads, and apply this file with the child cluster's --kubeconfig. See docs/guides/wake-on-demand.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: wake-for-work, namespace: work}

@@ -3,6 +3,7 @@
 package topology
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -28,7 +29,7 @@ func (s *topology) readManual() manual {
 		startProgram: reclaim[0], afterReclaim: reclaim[1],
 		endTrial:       tutorial("6. Continue, or clean up", 2)[1], // the first block opens an editor
 		addWorker:      s.blocks("guides/workloads.md", "A worker that is never lent", 1)[0],
-		removeCluster:  s.blocks("guides/install.md", "Remove a child cluster", 1)[0],
+		removeCluster:  strings.Join(s.blocks("guides/install.md", "Remove a child cluster", 2), ""),
 		deleteMachines: removal[0], deleteAPIService: removal[1], deleteFiles: removal[2], deleteCharts: removal[3],
 	}
 }

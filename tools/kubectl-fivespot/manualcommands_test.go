@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
+	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -67,6 +69,31 @@ func TestManual_CommandsWork(t *testing.T) {
 		kubectl(t, i.Management, "-n team-c delete sm ws-1")
 		lend(strings.TrimPrefix(commands("fivespot lend"), "kubectl fivespot"))
 		require.Equal(t, "ws-1-ssh-2 ws-1-ssh", shell.sh(t, show))
+	})
+	t.Run("removing a child cluster keeps the machines of another", func(t *testing.T) {
+		kubectl(t, i.Management, "create namespace team-d")
+		for _, cluster := range []string{"team-d-child", "other"} {
+			require.NoError(t, stubk0smotron.CreateCluster(t.Context(), i.Admin, client.ObjectKey{Namespace: "team-d", Name: cluster}, i.Child.Kubeconfig))
+			sm := testenv.ScheduledMachine("of-"+cluster, cluster+".test", "idea")
+			sm.Namespace, sm.Spec.ClusterName = "team-d", cluster
+			require.NoError(t, i.Admin.Create(t.Context(), sm))
+		}
+		shell.sh(t, strings.ReplaceAll(firstCommands(t, "guides/install.md", "Remove a child cluster"), "team-a", "team-d"))
+		require.Equal(t, "of-other other", shell.sh(t, `kubectl -n team-d get sm,clusters.cluster.x-k8s.io -o jsonpath='{.items[*].metadata.name}'`))
+	})
+	t.Run("a child's manifests are removed from the management cluster", func(t *testing.T) {
+		const page, heading = "on-call.md", "A child's manifests in the management cluster"
+		const show = `kubectl get -A deployments,daemonsets,serviceaccounts,roles,clusterroles,validatingadmissionpolicybindings -o name | grep 5spot
+			kubectl get namespace 5spot-system -o jsonpath='{.metadata.labels}{.metadata.deletionTimestamp}'`
+		before := shell.sh(t, `build() { for directory; do kubectl kustomize "$ROOT/deploy/$directory"; echo ---; done; }
+			build controller admission/management >install-management.yaml
+			build node-agent admission/child >install-child.yaml
+			build admission/pod-security >install-pod-security.yaml
+			`+show)
+		require.NotEqual(t, before, shell.sh(t, "kubectl apply --server-side -f install-child.yaml -f install-pod-security.yaml >&2\n"+show))
+		undo := commandsWith(t, page, heading, "install-pod-security") + commandsWith(t, page, heading, "install-child")
+		shell.sh(t, strings.ReplaceAll(undo, "MANAGEMENT", `"$(kubectl config current-context)"`))
+		require.Equal(t, before, shell.sh(t, show))
 	})
 }
 

@@ -1,5 +1,5 @@
-# For each child cluster, after deploy/admission/child:
-#   kubectl apply --server-side -k deploy/admission/pod-security
+# For each child cluster, after deploy/admission/child. CHILD is its kubeconfig file:
+#   kubectl apply --server-side -k deploy/admission/pod-security --kubeconfig CHILD
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -12,6 +12,7 @@ spec:
     - kind: ConfigMap
       name: 5spot-node-agent
   # Reconcile applies a changed ConfigMap again, for example one with a new image; ApplyOnce would
-  # not. Neither deletes anything when the label or this object is removed: run `kubectl delete -k
-  # deploy/node-agent` on the child.
+  # not. Neither deletes anything when the label or this object is removed. To uninstall, run this with
+  # the child cluster's kubeconfig file as CHILD:
+  #   kubectl delete -k deploy/node-agent --kubeconfig CHILD
   strategy: Reconcile
