@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 )
@@ -12,25 +13,45 @@ type row struct {
 	cells  []string
 }
 
-// notesAbove returns a note for each host above the header, where sorting a file can put it. Only name
-// and address have to be valid, so that a mistake in another cell does not hide the host.
+// notesAbove returns a note for each host above the header, where sorting a file can put it.
 func (f *file) notesAbove(rows []row) (notes []string) {
-	hostsLookLikeTitles := slices.ContainsFunc(f.Hosts, looksLikeTitle)
 	for _, r := range rows {
-		fields := f.header.fields(r.cells)
-		host, err := New(map[string]string{Name: fields[Name], Address: fields[Address]}, nil)
-		if err == nil && (hostsLookLikeTitles || !looksLikeTitle(host)) {
-			notes = append(notes, fmt.Sprintf("%s%s skipped, because it is above the header; move the header to the top", r.origin, host.Name))
+		if name, isHost := f.hostIn(r.cells); isHost {
+			notes = append(notes, fmt.Sprintf("%s%s skipped, because it is above the header; move the header to the top", r.origin, name))
 		}
 	}
 	return notes
 }
 
-// looksLikeTitle reports whether name and address could be two ordinary words. A title such as "Lab
-// workstations" is also a valid name followed by a valid DNS name.
-func looksLikeTitle(h Host) bool {
-	const digits = "0123456789"
-	isIPOrFullName := strings.ContainsAny(h.Address, ".:")
-	areNumbered := strings.ContainsAny(h.Name, digits) && strings.ContainsAny(h.Address, digits)
-	return !isIPOrFullName && !areNumbered && h.Name != h.Address
+// hostIn tells a host from a title or a remark. "Lab workstations" and "Author,j.smith" are also a valid
+// name and address, so such a row has to resemble a host below the header. A mistake in another cell
+// does not hide a host.
+func (f *file) hostIn(cells []string) (name string, isHost bool) {
+	fields := f.header.fields(cells)
+	h, err := New(map[string]string{Name: fields[Name], Address: fields[Address]}, nil)
+	if err != nil {
+		return "", false
+	}
+	isLikeOthers := len(cells) <= len(f.header.cells) && slices.ContainsFunc(f.Hosts, h.resembles)
+	return h.Name, h.isUnmistakable() || isLikeOthers
 }
+
+// isUnmistakable reports whether name and address are unlikely to be ordinary words.
+func (h Host) isUnmistakable() bool {
+	_, err := netip.ParseAddr(h.Address)
+	label, domain, _ := strings.Cut(h.Address, ".")
+	isNumbered := hasDigit(h.Name) && (hasDigit(label) || domain != "")
+	return err == nil || h.Name == label || h.Name == h.Address || isNumbered
+}
+
+// resembles reports whether two hosts are in the same domain or, without one, are named in the same style.
+func (h Host) resembles(other Host) bool {
+	_, domain, _ := strings.Cut(h.Address, ".")
+	_, otherDomain, _ := strings.Cut(other.Address, ".")
+	if domain != "" || otherDomain != "" {
+		return domain == otherDomain
+	}
+	return !other.isUnmistakable() && hasDigit(h.Name) == hasDigit(other.Name)
+}
+
+func hasDigit(text string) bool { return strings.ContainsAny(text, "0123456789") }

@@ -87,13 +87,17 @@ func TestRead_NotesHostsAboveTheHeader(t *testing.T) {
 	const skipped = "hosts.csv:%d: %s skipped, because it is above the header; move the header to the top"
 	for text, want := range map[string]map[int]string{
 		"desk-1,192.0.2.23\nlab-1,lab-1.test\nname,address\nws-1,192.0.2.21":       {1: "desk-1", 2: "lab-1"},
-		"Floor 2;\r\n\r\n\"DESK\"; root@[2001:db8::1]:22\r\nName;IP\r\nws-1;ws-1": {3: "desk"},
+		"Floor 2;\r\n\r\n\"DESK\"; root@[2001:db8::1]:22\r\nName;IP\r\nws-1;ws-1":  {3: "desk"},
 		"192.0.2.23\tdesk-1\tno port\nip\tname\tport\n192.0.2.21\tws-1\t22":        {1: "desk-1"},
 		"alice alice\ndesk-1 pc23\nname address\nws-1 192.0.2.21":                  {1: "alice", 2: "desk-1"},
 		"alice,saturn\nname,address\nzoe,jupiter":                                  {1: "alice"},
+		"alice,pc.corp.test\nlab-1,pc.lab.test\nname,address\nws-1,ws-1.corp.test": {1: "alice", 2: "lab-1"},
+		"Lab workstations\ndesk-1 saturn\nname address\nws-1 jupiter":              {2: "desk-1"},
 
-		"Lab workstations\nExported 2026-12-01\n# ws-0 192.0.2.9\nname address\nws-1 ws-1":  {},
-		"sep=,\nInventory,Q4\nOwner,IT\nName server,192.0.2.53\n,\nname,address\nws-1,pc21": {},
+		"Contact,it@example.org\nAuthor,j.smith\nFile,hosts.xlsx\nname,address\nws-1,ws-1.example.org": {},
+		"Do not edit\nname address\nreception frontdesk":                                               {},
+		"Lab workstations\nExported 2026-12-01\n# ws-0 192.0.2.9\nname address\nws-1 ws-1":             {},
+		"sep=,\nInventory,Q4\nOwner,IT\nName server,192.0.2.53\n,\nname,address\nws-1,pc21":            {},
 	} {
 		found, err := Read(strings.NewReader(text), "hosts.csv", nil, nil)
 		require.NoError(t, err, text)
