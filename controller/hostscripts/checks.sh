@@ -97,7 +97,7 @@ gets_own_network() {
 check_network() {
   port=$(values free-port)
   if [ -n "$port" ] && is_listening "$port"; then
-    refuse "$PORT_IN_USE" "a program uses the kubelet's port $port; stop it, or set another port in spec.bootstrapSpec (--port in --kubelet-extra-args, or --profile)"
+    refuse "$PORT_IN_USE" "a program uses the kubelet's port $port; set another port in spec.bootstrapSpec (--port in --kubelet-extra-args, or --profile), or ask the owner to free this one"
   fi
   check_firewall
 }

@@ -61,7 +61,7 @@ func refusals() map[JoinRefusalReason]refusal {
 			"because a program is missing, fails or is too old (iptables before 1.8.9). " +
 			"Install, repair or upgrade the program that the journal names, or set spec.hostNetworking to Dedicated" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port. " +
-			"Stop that program, or set --port in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
+			"Set --port in --kubelet-extra-args in spec.bootstrapSpec, or ask the host's owner to free the port" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
 			"Check the address in spec.infrastructureSpec. If it is right, ask the host's owner, " +
 			"because that k0s may be in use, and a reset deletes all its data. See docs/on-call.md#another-k0s-on-the-host"},
@@ -144,12 +144,13 @@ func FailedPast(failureMessage, refusalMessage string) bool {
 }
 
 // CurrentMessage returns this release's wording for the stored message of a refusal. The condition
-// HostUnfit identifies a refusal only by its message, so each reworded one needs a case here.
+// HostUnfit identifies a refusal only by its message, so the first sentence must never change.
 func CurrentMessage(stored string) string {
-	const earlierOtherK0s = "The host already has a k0s that was not installed for this machine. " +
-		"Remove that k0s, or correct the address in spec.infrastructureSpec"
-	if stored == earlierOtherK0s { // from 1.7.0 to 1.7.16
-		return OtherK0s.Message()
+	cause, _, _ := strings.Cut(stored, ". ")
+	for _, refusal := range refusals() {
+		if strings.HasPrefix(refusal.message, cause+". ") {
+			return refusal.message
+		}
 	}
 	return stored
 }

@@ -40,3 +40,13 @@ func TestFailedPast_RecognizesTheMessageOfEarlierReleases(t *testing.T) {
 		require.Equal(t, past, FailedPast("Process exited with status "+strconv.Itoa(status), stored), status)
 	}
 }
+
+func TestCurrentMessage_ChangesOnlyOutdatedAdvice(t *testing.T) {
+	require.Equal(t, PortInUse.Message(), CurrentMessage("A program on the host uses the kubelet's port. Stop that program, or set --port"))
+	for reason := range refusals() {
+		require.Equal(t, reason.Message(), CurrentMessage(reason.Message()))
+	}
+	for _, other := range []string{"", "The host", "An annotation is ignored. " + FirewallAtRisk.Message()} {
+		require.Equal(t, other, CurrentMessage(other))
+	}
+}
