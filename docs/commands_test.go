@@ -92,7 +92,7 @@ func TestGoInstall_LinksTheAgentStatically(t *testing.T) {
 
 // The shell's context is the management cluster, which would accept a child cluster's manifests.
 func TestCommands_NameTheClusterForAChildsManifests(t *testing.T) {
-	command := regexp.MustCompile("kubectl [^`\n]*-[fk] (install-child|install-pod-security|deploy/node-agent|deploy/admission/(child|pod-security))[^`\n]*")
+	command := regexp.MustCompile("kubectl [^`\n]*-[fk] \\S*(install-child|install-pod-security|deploy/node-agent|deploy/admission/(child|pod-security))[^`\n]*")
 	commands := 0
 	for _, file := range append(pages(t), sources(t, "../deploy/*/*.yaml", "../deploy/*/*/*.yaml")...) {
 		for _, found := range command.FindAllString(readWhole(t, file), -1) {

@@ -33,7 +33,7 @@ func (i *Installer) Health(ctx context.Context) error {
 	case u.Load != "loaded":
 		return fmt.Errorf("systemd has not loaded %s (%s): see `systemctl status %[1]s` on this host", systemd.UnitName, u.Load)
 	case u.Path != UnitPath:
-		return fmt.Errorf("systemd loads %s from %s instead of the installed unit: remove that file on this host", systemd.UnitName, u.Path)
+		return fmt.Errorf("systemd loads %s from %s instead of the installed unit: move that file away on this host", systemd.UnitName, u.Path)
 	case u.Active != "active":
 		return pendingError{fmt.Errorf("%s is %s (%s): see `sudo journalctl -u %[1]s` on this host", systemd.UnitName, u.Active, u.Sub)}
 	case i.recent(u.Since):

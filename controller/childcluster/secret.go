@@ -55,11 +55,11 @@ func (c *Cache) kubeconfig(ctx context.Context, key ClusterKey) ([]byte, error) 
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil, &secretError{fmt.Sprintf("secret %s does not exist or is not of type %s; Cluster API writes it when the control plane is up. "+
-			"If you have created it yourself, name it in spec.kubeconfigSecretRef", name, SecretType)}
+			"If you have created it yourself, name it in spec.kubeconfigSecretRef.name", name, SecretType)}
 	case err != nil:
 		return nil, fmt.Errorf("reading secret %s: %w", name, err)
 	case secret.Type != SecretType:
-		return nil, &secretError{fmt.Sprintf("secret %s has type %q, not %s; keep it, and name it in spec.kubeconfigSecretRef", name, secret.Type, SecretType)}
+		return nil, &secretError{fmt.Sprintf("secret %s has type %q, not %s; keep it, and name it in spec.kubeconfigSecretRef.name", name, secret.Type, SecretType)}
 	case len(secret.Data[SecretKey]) == 0:
 		return nil, &secretError{fmt.Sprintf("secret %s has no data under the key %q", name, SecretKey)}
 	}

@@ -90,8 +90,8 @@ func (r *Reconciler) readRestoredMachine(ctx context.Context, s *scope, machine 
 
 func foreign(kind string, sm *v1alpha1.ScheduledMachine) error {
 	return &Fault{Reason: v1alpha1.ReasonNameTaken, Message: fmt.Sprintf(
-		"%s %s exists and does not belong to this ScheduledMachine; recreate the ScheduledMachine under another name. "+
-			"Keep that %[1]s, because deleting it can remove a host from its cluster and reset that host", kind, key(sm))}
+		"%s %s exists and does not belong to this ScheduledMachine; if it is for another host, recreate the ScheduledMachine under another name. "+
+			"Deleting that %[1]s can remove a host from its cluster and reset that host. See docs/on-call.md#nametaken", kind, key(sm))}
 }
 
 // readNode reads the Machine's Node, and sets the conditions ChildClusterReachable and

@@ -137,7 +137,7 @@ func (c *Checker) onChild(ctx context.Context, of child, timeout time.Duration, 
 		return unreadable("kubeconfig Secrets", err)
 	case of.reference.Name == "" && secret.Type != childcluster.SecretType:
 		return failure("the Secret "+name+" does not have the type "+childcluster.SecretType,
-			"keep the Secret, and name it in spec.kubeconfigSecretRef of the cluster's ScheduledMachines")
+			"keep the Secret, and name it in spec.kubeconfigSecretRef.name of each ScheduledMachine of this cluster")
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

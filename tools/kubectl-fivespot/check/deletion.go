@@ -91,7 +91,7 @@ func (c cluster) remedyFor(s apiService) string {
 		return "repair its pods" + orRemove
 	case s.Spec.Service.Namespace == metav1.NamespaceSystem && s.Spec.Service.Name == "metrics-server":
 		return "add a worker that is never lent, or ask the cluster's administrator to start k0s with " +
-			"--disable-components=metrics-server and delete the APIService, which stops pod autoscaling"
+			"--disable-components=metrics-server and delete the APIService, unless pod autoscaling is needed"
 	}
 	return "run it on a worker that is never lent" + orRemove
 }

@@ -25,8 +25,8 @@ func (c *Checker) orphans() (found []Finding) {
 		createdBy5Spot := m.GetLabels()[v1alpha1.ScheduledMachineLabel] == m.GetName()
 		if createdBy5Spot && m.GetDeletionTimestamp() == nil && !scheduled[client.ObjectKeyFromObject(&m)] {
 			found = append(found, about(warning("the Machine has no ScheduledMachine, so its host stays lent and the owner cannot reclaim it",
-				"if a restore or a move is under way, let it finish; otherwise lend the host again under the same name, or give it back, "+
-					"which kills its pods: kubectl delete machine NAME"+inNamespace+" # docs/on-call.md#a-machine-without-a-scheduledmachine"),
+				"if a restore or a move is under way, let it finish; otherwise lend the host again with the same name, cluster and address, "+
+					"or give it back, which kills its pods: kubectl delete machine NAME"+inNamespace+" # docs/on-call.md#a-machine-without-a-scheduledmachine"),
 				c.name(m.GetNamespace(), m.GetName()))...)
 		}
 	}
