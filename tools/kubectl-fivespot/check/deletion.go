@@ -85,15 +85,15 @@ func (c cluster) runsOnlyOnLentNodes(ctx context.Context, s apiService) bool {
 }
 
 func (c cluster) remedyFor(s apiService) string {
-	const orRemove = ", or ask the team that installed it whether it is still needed"
+	const orAsk = ", or ask the team that installed it whether it is still needed"
 	switch {
 	case c.child == "":
-		return "repair its pods" + orRemove
+		return "repair its pods" + orAsk
 	case s.Spec.Service.Namespace == metav1.NamespaceSystem && s.Spec.Service.Name == "metrics-server":
 		return "add a worker that is never lent, or ask the cluster's administrator to start k0s with " +
 			"--disable-components=metrics-server and delete the APIService, unless pod autoscaling is needed"
 	}
-	return "run it on a worker that is never lent" + orRemove
+	return "run it on a worker that is never lent" + orAsk
 }
 
 // listAPIServices leaves out the built-in APIs and those of CRDs. Its pages are small, because a child

@@ -23,9 +23,9 @@ func (f *file) notesAbove(rows []row) (notes []string) {
 	return notes
 }
 
-// hostIn tells a host from a title or a remark. "Lab workstations" and "Author,j.smith" are also a valid
-// name and address, so such a row has to resemble a host below the header. A mistake in another cell
-// does not hide a host.
+// hostIn returns the name of the host in a row. isHost is false for a title or a remark. Remarks such
+// as "Author,j.smith" are also a valid name and address, so a row like that has to resemble a host
+// below the header. The other cells are not validated, so that a mistake there does not hide a host.
 func (f *file) hostIn(cells []string) (name string, isHost bool) {
 	fields := f.header.fields(cells)
 	h, err := New(map[string]string{Name: fields[Name], Address: fields[Address]}, nil)
