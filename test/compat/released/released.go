@@ -13,12 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Commits returns the commits of the versions 1.0.0 to 1.7.16, oldest first.
+// Commits returns the commits of the versions 1.0.0 to 1.7.17, oldest first.
 func Commits() []string {
 	return []string{
 		"1a674e5", "e7c6a12", "73200f6", "6916d6b", "75e50ae", "48f326d", "9440dd5", "7818451",
 		"a05046b", "6708d41", "516fc46", "5167927", "7a01c69", "f72aa70", "bf91946", "4307a1f",
 		"ed05694", "7b34c9d", "5dd0d35", "4e669f6", "78d00d2", "c3cda75", "1186124", "49afad3",
+		"0cc283b",
 	}
 }
 
