@@ -90,10 +90,21 @@ func TestManual_CommandsWork(t *testing.T) {
 			build node-agent admission/child >install-child.yaml
 			build admission/pod-security >install-pod-security.yaml
 			`+show)
-		require.NotEqual(t, before, shell.sh(t, "kubectl apply --server-side -f install-child.yaml -f install-pod-security.yaml >&2\n"+show))
 		undo := commandsWith(t, page, heading, "install-pod-security") + commandsWith(t, page, heading, "install-child")
-		shell.sh(t, strings.ReplaceAll(undo, "MANAGEMENT", `"$(kubectl config current-context)"`))
-		require.Equal(t, before, shell.sh(t, show))
+		// This control plane never finishes deleting a namespace, so kubectl would wait forever.
+		undo = `kubectl() { timeout 2m kubectl "$@"; }; ` + strings.ReplaceAll(undo, "MANAGEMENT", `"$(kubectl config current-context)"`)
+		for _, mistake := range []string{
+			"kubectl apply --server-side -f install-pod-security.yaml",
+			"kubectl apply --server-side -f install-child.yaml",
+			"kubectl apply --server-side -f install-child.yaml -f install-pod-security.yaml",
+			"kubectl apply --server-side -f install-child.yaml && kubectl -n 5spot-system delete daemonset 5spot-reclaim-agent",
+		} {
+			require.NotEqual(t, before, shell.sh(t, "("+mistake+") >&2\n"+show), mistake)
+			for _, run := range []string{"first", "second"} {
+				shell.sh(t, undo)
+				require.Equal(t, before, shell.sh(t, show), "the %s undo of: %s", run, mistake)
+			}
+		}
 	})
 }
 
