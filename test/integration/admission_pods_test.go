@@ -63,4 +63,12 @@ func TestPodSecurity_WarnsUntilItIsEnforced(t *testing.T) {
 	require.NotContains(t, strings.ToLower(workload), "forbidden")
 	require.Empty(t, try("label pod earlier -n plain team=a"))
 	kubectl(t, cp, "delete pod earlier -n plain")
+
+	t.Log("the advised command fails as printed, and works with the cluster's kubeconfig file")
+	_, advice, _ := strings.Cut(workload, "run: kubectl ")
+	advice, _, _ = strings.Cut(advice, " (")
+	require.Contains(t, try(advice), "CHILD: no such file")
+	require.Regexp(t, "enforce=baseline.*CHILD is .*kubeconfig.*5spot.finos.org/host-access=allowed", workload)
+	kubectl(t, cp, strings.Replace(advice, "CHILD", cp.KubeconfigFile(), 1))
+	eventually(t, func(c *assert.CollectT) { require.Empty(c, run("plain", "")) })
 }
