@@ -55,6 +55,12 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	return join
 }
 
+// KubeletPort returns the kubelet's --port in spec.bootstrapSpec, or else 10250. A port that a
+// worker profile sets or the shell computes is not known.
+func KubeletPort(sm *v1alpha1.ScheduledMachine) string {
+	return joinOf(sm, specOf(sm.Spec.BootstrapSpec)).KubeletPort
+}
+
 // downloadOf returns the URL from which k0smotron's curl downloads k0s, unless the shell computes it.
 func downloadOf(bootstrap map[string]any) string {
 	if bootstrap["preInstalledK0s"] == true {
