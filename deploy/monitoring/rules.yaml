@@ -12,12 +12,15 @@ spec:
     - name: 5spot-controller
       rules:
         - alert: FiveSpotNoLeader
-          # The other terms are 0 for an installation whose pods are down or gone, and if none is scraped.
+          # The terms with 0 are for an installation whose pods are down or gone, and if none is scraped.
+          # The last sample of a deleted leader can count for five minutes, so the last term counts
+          # only pods that also led six minutes ago.
           expr: >-
             (sum by (cluster, namespace) (max by (cluster, namespace, pod, instance) (fivespot_leader))
             or 0 * max by (cluster, namespace) (up{job=~"(5|five)spot-controller.*"})
             or 0 * max by (cluster, namespace) (max_over_time(fivespot_leader[1d]))
-            or on () vector(0)) != 1
+            or on () vector(0)) < 1
+            or sum by (cluster, namespace) (max by (cluster, namespace, pod, instance) (fivespot_leader * fivespot_leader offset 6m)) > 1
           for: 30s
           labels: {severity: critical}
           annotations:

@@ -34,15 +34,53 @@ tests:
         eval_time: 30s
         exp_samples: [{labels: '{alertname="FiveSpotNoLeader"}', value: 1}]
 
-  - name: FiveSpotNoLeader fires if there are two leaders
+  - name: FiveSpotNoLeader fires 30 s after the leader is lost
     interval: 15s
     input_series:
-      - {series: 'fivespot_leader{pod="a"}', values: 1x10}
-      - {series: 'fivespot_leader{pod="b"}', values: 1x10}
+      - {series: 'fivespot_leader{pod="a"}', values: 1x39 stale}
+      - {series: 'fivespot_leader{pod="b"}', values: 0x44}
     promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 10m15s, exp_samples: []}
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 1m
+        eval_time: 10m30s
         exp_samples: [{labels: '{alertname="FiveSpotNoLeader"}', value: 1}]
+
+  - name: FiveSpotNoLeader fires if there are two leaders for six and a half minutes
+    interval: 15s
+    input_series:
+      - {series: 'fivespot_leader{pod="a"}', values: 1x70}
+      - {series: 'fivespot_leader{pod="b"}', values: 0x39 1x30}
+    alert_rule_test:
+      - {alertname: FiveSpotNoLeader, eval_time: 16m15s, exp_alerts: []}
+      - alertname: FiveSpotNoLeader
+        eval_time: 16m30s
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: 2 5-Spot controllers are leader instead of one
+              description: Workstations whose owners need them may stay in their clusters. Check the pods and the Lease in the controller's namespace.
+              runbook_url: docs/on-call.md#fivespotnoleader
+
+  - name: no alert fires if the leader changes while Prometheus is down
+    interval: 15s
+    input_series:
+      # Without a stale marker, the last sample of the deleted pod counts for five minutes.
+      - {series: 'fivespot_leader{pod="a"}', values: 1x39}
+      - {series: 'fivespot_leader{pod="b"}', values: 0x39 _x4 1x60}
+      - {series: 'fivespot_leader{pod="c"}', values: _x44 0x60}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[25m])', eval_time: 25m, exp_samples: []}
+
+  - name: no alert fires in a rolling update that is scraped every 60 s
+    interval: 1m
+    input_series:
+      # Prometheus writes the stale marker of a deleted pod two scrape intervals late.
+      - {series: 'fivespot_leader{pod="a"}', values: 1x9 _ stale}
+      - {series: 'fivespot_leader{pod="b"}', values: 0x9 1 _ stale}
+      - {series: 'fivespot_leader{pod="c"}', values: _x10 0 1x14}
+      - {series: 'fivespot_leader{pod="d"}', values: _x11 0x14}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[25m])', eval_time: 25m, exp_samples: []}
 
   - name: FiveSpotScheduleUnresolved fires once, and not for a schedule that is created again
     interval: 1m
