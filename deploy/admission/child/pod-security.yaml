@@ -30,7 +30,7 @@ spec:
       messageExpression: >-
         "pods of this namespace could be root on a workstation; run: kubectl label --overwrite namespace " + request.namespace +
         " pod-security.kubernetes.io/enforce=baseline --kubeconfig CHILD (CHILD is this cluster's kubeconfig file;" +
-        " if the pods need the host, set 5spot.finos.org/host-access=allowed instead)"
+        " if the pods need the host, set the label 5spot.finos.org/host-access=allowed instead)"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
