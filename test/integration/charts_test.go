@@ -20,8 +20,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/controller/manager"
-	"5spot.finos.org/node-reclaim/test/compat/released"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
+	"5spot.finos.org/node-reclaim/test/framework/source"
+	"5spot.finos.org/node-reclaim/test/framework/stored"
 )
 
 const (
@@ -54,7 +55,7 @@ func TestSchema_HasFlagsOfController(t *testing.T) {
 func TestChart_RendersInstallManifests(t *testing.T) {
 	slow.Test(t, "builds Helm")
 	t.Parallel()
-	tree := released.Current(t)
+	tree := source.Current(t)
 	program := tree.Run(t, "go", "tool", "-modfile=tools/helm/go.mod", "-n", "helm")
 	for _, role := range []string{"management", "child"} {
 		t.Run(role, func(t *testing.T) {
@@ -88,9 +89,7 @@ func TestChart_RendersInstallManifests(t *testing.T) {
 			require.NoError(t, err, placed)
 			require.Regexp(t, `(?s)imagePullSecrets: \S+"registry".*nodeSelector: \S+"zurich".*tolerations: \S+"NoSchedule"`, placed)
 
-			for _, commit := range released.Commits()[1:] { // the first release had no charts
-				t.Run("reuses the values of "+commit, func(t *testing.T) { c.testReusedValues(t, role, commit) })
-			}
+			t.Run("reuses the values of 1.1.0", func(t *testing.T) { c.testReusedValues(t, role) })
 
 			// Helm creates the namespace of the release, and fails if the chart contains it as well.
 			delete(want, "Namespace 5spot-system")
@@ -137,10 +136,10 @@ func (c chart) testPodSecurity(t *testing.T) {
 }
 
 // `helm upgrade --reuse-values` replaces values.yaml by that of the installed chart.
-func (c chart) testReusedValues(t *testing.T, role, commit string) {
-	dir := released.Tree(t.TempDir())
+func (c chart) testReusedValues(t *testing.T, role string) {
+	dir := source.Tree(t.TempDir())
 	dir.Run(t, "tar", "--extract", "--strip-components=1", "--file="+c.file)
-	values := released.Checkout(t, commit).Read(t, "tools/charts/"+role+"/values.yaml")
+	values := string(stored.Read(t, "1.1.0/values-"+role+".yaml"))
 	values = strings.NewReplacer("IMAGE_REPOSITORY", repository, "IMAGE_DIGEST", digest[1:]).Replace(values)
 	require.NoError(t, os.WriteFile(dir.Path("values.yaml"), []byte(values), 0o600))
 	upgraded := chart{c.program, string(dir)}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/test/compat/released"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
+	"5spot.finos.org/node-reclaim/test/framework/source"
 )
 
 // oci has the tested fields of an index, a manifest, a configuration and their descriptors.
@@ -25,8 +25,8 @@ func TestImage_IsReproducibleAndContainsOnlyTheProgram(t *testing.T) {
 	slow.Test(t, "builds images")
 	t.Parallel()
 	const name = "localhost/5spot-reclaim-agent:v1"
-	dir := released.Tree(t.TempDir())
-	released.Current(t).Run(t, "go", "build", "-C", "tools/image", "-o", dir.Path("build"))
+	dir := source.Tree(t.TempDir())
+	source.Current(t).Run(t, "go", "build", "-C", "tools/image", "-o", dir.Path("build"))
 	const build = "./build -name " + name + " -version v1 -user 0:0 -about text -out "
 	dir.Run(t, "sh", "-ec", `for a in amd64 arm64; do
 			mkdir $a; echo "for $a" >$a/5spot-reclaim-agent; set -- "$@" $a=$a/5spot-reclaim-agent
@@ -66,5 +66,5 @@ func TestImage_IsReproducibleAndContainsOnlyTheProgram(t *testing.T) {
 func TestImage_PassesItsOwnTests(t *testing.T) {
 	slow.Test(t, "builds images")
 	t.Parallel()
-	require.Contains(t, released.Current(t).Run(t, "go", "test", "-C", "tools/image", "-count=1", "-v"), "--- PASS: TestPush_")
+	require.Contains(t, source.Current(t).Run(t, "go", "test", "-C", "tools/image", "-count=1", "-v"), "--- PASS: TestPush_")
 }

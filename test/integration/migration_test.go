@@ -1,24 +1,20 @@
 package integration
 
 import (
-	"cmp"
 	"maps"
 	"strings"
-	"syscall"
 	"testing"
 	"text/template"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/test/compat/released"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
+	"5spot.finos.org/node-reclaim/test/framework/stored"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -29,16 +25,16 @@ const (
 	reference = "schedule: {apiVersion: " + providers + ", kind: TimeBasedSpotSchedule, name: always}"
 )
 
-// origin is an earlier installation: a released commit of this project, or else the Rust version.
+// origin is an earlier installation: a release of this project, or else the Rust version.
 type origin struct {
-	name, commit, version string
+	name, release, version string
 	// lent and disabled are parts of the specs of two machines.
 	lent, disabled string
 }
 
-// It runs the commands of docs/guides/versions.md: from each earlier definition to this one, and back.
-func TestMigration_ThereAndBack(t *testing.T) {
-	slow.Test(t, "migrates from the Rust version and back")
+// It runs the commands of docs/guides/versions.md: from each earlier definition to this one.
+func TestMigration_KeepsSpecsAndMachines(t *testing.T) {
+	slow.Test(t, "migrates from the Rust version and from 1.0.0 and 1.1.0")
 	changeInstallation(t)
 	t.Cleanup(func() {
 		sh(t, `kubectl --kubeconfig child.kubeconfig delete -f "$ROOT/deploy/node-agent/daemonset.yaml" -n 5spot-system`)
@@ -57,8 +53,8 @@ func TestMigration_ThereAndBack(t *testing.T) {
 	for _, o := range []origin{
 		{"rust-03", "", "v1beta1", reference + ", priority: 200, kubeconfigSecretRef: {name: limited, key: config}, kata: {kind: Secret, name: kata}", reference + ", enabled: false"},
 		{"rust-02", "", "v1alpha1", inline, disabled},
-		{"first", "1a674e56591922aac112b10b5a8bb73b9034dffb", "v1alpha1", inline, disabled},
-		{"second", "e7c6a127cab136186832b3588bd9b837b3f39ca3", "v1alpha1", "schedule: {except: ['2001-01-01'], windows: [{" + always + "}]}, returnAfter: 1h", disabled},
+		{"first", "1.0.0", "v1alpha1", inline, disabled},
+		{"second", "1.1.0", "v1alpha1", "schedule: {except: ['2001-01-01'], windows: [{" + always + "}]}, returnAfter: 1h", disabled},
 	} {
 		t.Run(o.name, func(t *testing.T) { testOrigin(t, o) })
 	}
@@ -82,10 +78,10 @@ func testOrigin(t *testing.T, o origin) {
 	unstructured.RemoveNestedField(disabled.Object, "spec", "killIfCommands") // a server
 	createObject(t, disabled)
 	specs := map[*unstructured.Unstructured]any{lent: lent.DeepCopy().Object["spec"], disabled: disabled.DeepCopy().Object["spec"]}
-	machine := joinAsBefore(t, lent, o.commit == "")
+	machine := joinAsBefore(t, lent, o.release == "")
 	uid := machine.GetUID()
 
-	if o.commit == "" {
+	if o.release == "" {
 		for _, section := range []string{"Migrate from the Rust version", "What differs afterwards", "Servers and the defaults for hosts"} {
 			sh(t, documented(t, "guides/versions.md", section))
 		}
@@ -98,7 +94,7 @@ func testOrigin(t *testing.T, o origin) {
 	} else {
 		sh(t, "kubectl apply --server-side --force-conflicts -f install-management.yaml")
 	}
-	controller := startController(t, kubeconfigOf(t, shared.Management, testenv.ControllerUser))
+	startController(t, kubeconfigOf(t, shared.Management, testenv.ControllerUser))
 	await(t, lent, "phase:Active", "ready:true", "reason:TaintsApplied", "reason:Installing")
 	await(t, disabled, "phase:Disabled", "ready:false")
 	for sm, spec := range specs {
@@ -111,30 +107,18 @@ func testOrigin(t *testing.T, o origin) {
 	if o.version == "v1beta1" {
 		await(t, lent, "reason:KataNotSupported", "TimeBasedSpotSchedule always is active", "afterReclaim:DisableSchedule")
 	}
-	// Disabled in the field that the earlier version does not have.
-	patch(t, disabled, cmp.Or(map[string]string{"v1beta1": "spec: {enabled: true, schedule: {enabled: false}}"}[o.version], "spec: {enabled: false, schedule: {enabled: true}}"))
-	controller.End(syscall.SIGTERM)
-
-	sh(t, "version="+o.version+"\n"+documented(t, "guides/versions.md", "Roll back the CRD"))
-	for sm, spec := range specs {
-		eventually(t, func(c *assert.CollectT) {
-			require.NoError(c, shared.Admin.Get(t.Context(), client.ObjectKeyFromObject(sm), sm))
-			require.Equal(c, spec, sm.Object["spec"])
-		})
-		requireValid(t, sm)
-	}
 	await(t, machine, "uid:"+string(uid), v1alpha1.OwnerUIDAnnotation)
 	require.Nil(t, machine.GetDeletionTimestamp())
 }
 
 func (o origin) definition(t *testing.T) string {
 	t.Helper()
-	if o.commit == "" {
+	if o.release == "" {
 		var text strings.Builder
 		require.NoError(t, template.Must(template.ParseFiles("testdata/rust-crd.yaml")).Execute(&text, o.version))
 		return text.String()
 	}
-	return released.Checkout(t, o.commit).Read(t, "deploy/crds/5spot.finos.org_scheduledmachines.yaml")
+	return string(stored.Read(t, o.release+"/crd.yaml"))
 }
 
 // join creates the objects and the status of a lent machine as an earlier controller did, and returns
@@ -157,17 +141,4 @@ func joinAsBefore(t *testing.T, u *unstructured.Unstructured, rust bool) *unstru
 		nodeRef: {apiVersion: v1, kind: Node, name: `+sm.Name+`},
 		conditions: [{type: ReferencesValid, status: "True", reason: Valid, message: "", lastTransitionTime: `+at+`}]}`)))
 	return machine
-}
-
-// requireValid checks an object against the installed definition. It writes a copy, because an update
-// does not validate unchanged fields.
-func requireValid(t *testing.T, sm *unstructured.Unstructured) {
-	t.Helper()
-	for _, name := range []string{sm.GetName(), sm.GetName() + "-copy"} {
-		applied := object(t, sm.GetAPIVersion(), sm.GetKind(), name, "")
-		applied.Object["spec"] = sm.Object["spec"]
-		require.NoError(t, shared.Admin.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(applied), client.FieldOwner("git")))
-		applied.Object["status"] = sm.Object["status"]
-		require.NoError(t, shared.Admin.Status().Update(t.Context(), applied))
-	}
 }

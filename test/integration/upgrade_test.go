@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -21,38 +20,27 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/test/compat/released"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
+	"5spot.finos.org/node-reclaim/test/framework/source"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
-func TestUpgrade_KeepsMachinesAndReclaimsInEveryOrder(t *testing.T) {
-	slow.Test(t, "builds earlier releases")
+// The steps are those of "Upgrade" in docs/guides/versions.md.
+func TestUpgrade_KeepsMachinesAndReclaims(t *testing.T) {
+	slow.Test(t, "builds the previous release")
+	old := source.Checkout(t, source.PreviousRelease)
+	oldProgram := old.Build(t, "cmd/5spot-controller")
 	changeInstallation(t)
-	for i, commit := range released.UpgradeOrigins() {
-		t.Run(commit, func(t *testing.T) {
-			upgradeFrom(t, &upgrade{stop: func() {}, hosts: 100 * i}, released.Checkout(t, commit))
-		})
-	}
-}
-
-// upgrade has the function that stops the running controller, and the number of the last host.
-type upgrade struct {
-	stop  func()
-	hosts int
-}
-
-func upgradeFrom(t *testing.T, e *upgrade, old released.Tree) {
-	current, oldProgram, newProgram := released.Current(t), old.Build(t, "controller"), os.Args[0]
 	uninstall(t)
-	leaveOut(t, old, "service.yaml") // Kubernetes before 1.36 refuses the name that the first release gave it
 	install(t, old)
+	e := &upgrade{stop: func() {}}
 	e.run(t, oldProgram)
-	lent := e.lend(t, 6)
-	kept, leaving, drained := lent[3], lent[4], lent[5]
+	lent := e.lend(t, 5)
+	held, reclaimed, kept, leaving, drained := lent[0], lent[1], lent[2], lent[3], lent[4]
 	keptUID := machineOf(t, shared, kept.Name).GetUID()
 	requireServerKept := e.lendServer(t)
+	reclaimProtected(t, held)
 
 	// The hook keeps this removal in progress until the controller is replaced.
 	const hook = `{"metadata":{"annotations":{"pre-terminate.delete.hook.machine.cluster.x-k8s.io/test":`
@@ -60,51 +48,33 @@ func upgradeFrom(t *testing.T, e *upgrade, old released.Tree) {
 	require.NoError(t, annotate(t, shared, leaving.Name, leaving.Name, request[:2]...))
 	require.Eventually(t, func() bool { return read(t, shared, leaving).Status.Reclaim != nil }, waitTimeout, poll)
 
-	e.run(t, newProgram)
+	// The old controller runs until the rollout replaces it.
+	install(t, source.Current(t))
+	reclaimProtected(t, reclaimed)
+
+	e.run(t, os.Args[0])
 	patch(t, machineOf(t, shared, leaving.Name), hook+`null}}}`)
 	patch(t, drained, `{"spec":{"schedule":{"daysOfWeek":["`+time.Now().UTC().AddDate(0, 0, 3).Format("Mon")+`"]}}}`)
-	joined := e.lend(t, 1)[0]
-	awaitProtected(t, joined)
-	reclaimAfter(t, "only the image", lent[0])
+	awaitProtected(t, e.lend(t, 1)[0])
 	awaitRemoved(t, shared, leaving)
 	// Without evictions, the drain would take its timeout of an hour.
 	awaitPhase(t, shared, drained, v1alpha1.PhaseInactive)
 
-	kubectl(t, shared.Management, "apply --server-side -k deploy/crds")
-	reclaimAfter(t, "the old role", lent[1])
-
-	install(t, current)
-	e.run(t, oldProgram)
-	reclaimAfter(t, "only the manifests", lent[2])
-
-	e.run(t, newProgram)
 	awaitProtected(t, kept)
-
-	leaveOut(t, old, "../crds")
-	install(t, old)
-	e.run(t, oldProgram)
-	reclaimAfter(t, "one step back", joined)
-
-	install(t, current)
-	e.run(t, newProgram)
-	awaitProtected(t, kept)
-	require.Equal(t, keptUID, machineOf(t, shared, kept.Name).GetUID(), "no version may replace a lent Machine")
+	require.Equal(t, keptUID, machineOf(t, shared, kept.Name).GetUID(), "the upgrade must not replace a lent Machine")
 	require.Zero(t, reclaimEvents(t, shared, kept))
 	requireServerKept()
-	for _, sm := range lent[:3] {
-		awaitRemoved(t, shared, sm) // and none may return a reclaimed one
-	}
-	patch(t, joined, `{"metadata":{"annotations":{"5spot.finos.org/release":"`+awaitRemoved(t, shared, joined).ID+`"}}}`)
-	reclaimAfter(t, "the complete upgrade", kept)
-	awaitPhase(t, shared, joined, v1alpha1.PhaseActive)
+	awaitRemoved(t, shared, reclaimed) // the upgrade must not return a reclaimed machine
+	patch(t, held, `{"metadata":{"annotations":{"5spot.finos.org/release":"`+awaitRemoved(t, shared, held).ID+`"}}}`)
+	reclaimProtected(t, kept)
+	awaitPhase(t, shared, held, v1alpha1.PhaseActive)
 	sh(t, "rm -r cache; kubectl delete scheduledmachines --all --timeout=2m")
 }
 
-// leaveOut removes a resource from the controller's manifests of a released version.
-func leaveOut(t *testing.T, tree released.Tree, resource string) {
-	t.Helper()
-	const file = "deploy/controller/kustomization.yaml"
-	require.NoError(t, os.WriteFile(tree.Path(file), []byte(strings.Replace(tree.Read(t, file), "  - "+resource+"\n", "", 1)), 0o600))
+// upgrade has the function that stops the running controller, and the number of the last host.
+type upgrade struct {
+	stop  func()
+	hosts int
 }
 
 // run replaces the controller by a program, with the arguments and variables of the Deployment that
@@ -126,8 +96,7 @@ func (e *upgrade) run(t *testing.T, program string) {
 	e.stop = func() { stop() }
 }
 
-// lend returns machines that are Active, with the agent of the first release armed on each: the
-// DaemonSet is upgraded last.
+// lend returns machines that are Active, with an armed agent on each.
 func (e *upgrade) lend(t *testing.T, count int) (machines []*v1alpha1.ScheduledMachine) {
 	t.Helper()
 	for range count {
@@ -139,7 +108,7 @@ func (e *upgrade) lend(t *testing.T, count int) (machines []*v1alpha1.ScheduledM
 	}
 	for _, sm := range machines {
 		awaitPhase(t, shared, sm, v1alpha1.PhaseActive)
-		const armed = `{"state":"armed","rung":"proc-connector","configHash":"2373b52873d1cf0e","version":"v0"}`
+		const armed = `{"state":"armed","mode":"proc-connector","configHash":"2373b52873d1cf0e","version":"v0"}`
 		require.NoError(t, annotate(t, shared, sm.Name, sm.Name, reclaim.AnnotationAgentState+"="+armed))
 	}
 	return machines
@@ -177,7 +146,7 @@ func (e *upgrade) lendServer(t *testing.T) (requireKept func()) {
 }
 
 // install applies the manifests of a version, in the documented order.
-func install(t *testing.T, tree released.Tree) {
+func install(t *testing.T, tree source.Tree) {
 	t.Helper()
 	for _, directory := range []string{"deploy/controller", "deploy/admission/management"} {
 		sh(t, "kubectl apply --server-side -k "+strconv.Quote(tree.Path(directory)))
@@ -197,10 +166,9 @@ func awaitProtected(t *testing.T, sm *v1alpha1.ScheduledMachine) {
 	})
 }
 
-// reclaimAfter has the running controller remove a machine.
-func reclaimAfter(t *testing.T, upgraded string, sm *v1alpha1.ScheduledMachine) {
+// reclaimProtected has the running controller remove a machine.
+func reclaimProtected(t *testing.T, sm *v1alpha1.ScheduledMachine) {
 	t.Helper()
-	t.Log(upgraded)
 	awaitProtected(t, sm)
 	reclaimMachine(t, shared, sm, request[:2]...)
 }

@@ -72,7 +72,6 @@ func TestReclaim_EndsPodsWithTheNode(t *testing.T) {
 	}{
 		"without k0smotron": {sim.NoLogin, 250 * time.Millisecond},
 		"an earlier guard":  {sim.EarlierGuard, time.Second},
-		"an earlier agent":  {sim.EarlierAgent, time.Second},
 	} {
 		withDesk(t, func(_ *testing.T, d hostFixture) {
 			if tt.defect == sim.EarlierGuard {

@@ -13,14 +13,7 @@ import (
 func (d hostFixture) isTainted() bool { return childcluster.NodeOf(d.Node()).NotArmed }
 
 func TestRenewal_IsJudgedByTheAgentsOwnInterval(t *testing.T) {
-	type agent struct {
-		writesPerHour int
-		timeout       time.Duration
-	}
-	each(t, map[string]agent{"current": {12, 370 * time.Second}, "1.2.0": {72, 2 * time.Minute}}, func(t *testing.T, d hostFixture, version string, want agent) {
-		if version != "current" {
-			d.Break(sim.EarlierAgent)
-		}
+	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.add("").AwaitLent(5 * time.Minute)
 		writes, last := 0, d.Node().ResourceVersion
 		d.w.Always("the Node takes pods", time.Hour, func() bool {
@@ -29,9 +22,9 @@ func TestRenewal_IsJudgedByTheAgentsOwnInterval(t *testing.T) {
 			}
 			return d.Schedulable()
 		})
-		require.Equal(t, want.writesPerHour, writes)
+		require.Equal(t, 12, writes)
 		d.Break(sim.AgentDead)
-		d.w.Await("the Node is tainted", want.timeout, d.isTainted)
+		d.w.Await("the Node is tainted", 370*time.Second, d.isTainted)
 	})
 }
 

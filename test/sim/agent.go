@@ -13,9 +13,6 @@ import (
 	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
-// EarlierAgent renews its state every 50 s, and does not signal the guard.
-const EarlierAgent Defect = "the agent is of version 1.2.0"
-
 // agent is the node agent with its installer.
 type agent struct {
 	h *Host
@@ -125,7 +122,7 @@ func (a *agent) updateStandby() {
 // commands.
 func (a *agent) guarded() bool {
 	h := a.h
-	if !a.standby || a.suspended || h.has(EarlierAgent) {
+	if !a.standby || a.suspended {
 		return false
 	}
 	g := h.k0s.guard
@@ -142,7 +139,7 @@ func (a *agent) reportDeletion() {
 	if h.cutOff() {
 		return
 	}
-	signals := a.armed && !h.has(AgentDead) && !h.has(EarlierAgent)
+	signals := a.armed && !h.has(AgentDead)
 	g := h.k0s.guard
 	deleted := h.node == nil && a.requestedNode != ""
 	if signals && deleted && g != nil && g.takesDeletions && g.node == a.requestedNode {
@@ -159,7 +156,7 @@ func (a *agent) escalate() {
 	if !h.cutOff() && h.node != nil {
 		a.suspended = h.node.Annotations[reclaim.AnnotationSuspended] == "true"
 	}
-	if !a.watches() || a.suspended || h.has(EarlierAgent) || a.matched == "" && !requests(h.node) {
+	if !a.watches() || a.suspended || a.matched == "" && !requests(h.node) {
 		a.openSince = time.Time{}
 		return
 	}
@@ -230,7 +227,7 @@ func (a *agent) report(state *reclaim.AgentState) {
 	}
 	if h.Renews {
 		state.RenewedAt = time.Now().UTC().Format(time.RFC3339)
-		state.SlowRenewal = !h.has(EarlierAgent) && strings.Contains(a.text, reclaim.ConfigSlowRenewal)
+		state.SlowRenewal = strings.Contains(a.text, reclaim.ConfigSlowRenewal)
 		h.during(state.Interval(), func() { a.report(state) })
 	}
 	a.write(state, state.RenewedAt)

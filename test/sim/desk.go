@@ -98,7 +98,7 @@ func (h *Host) startIdleTimer() {
 	h.w.loop.After(h.SuspendAfter, func() {
 		switch p := h.presence(); {
 		case idle != h.seat.idle || !h.On() || !p.Away:
-		case h.agent.armed && h.node != nil && p.StaysAwake() && !h.has(EarlierAgent):
+		case h.agent.armed && h.node != nil && p.StaysAwake():
 			h.startIdleTimer()
 		default:
 			h.Sleep()

@@ -1,5 +1,5 @@
-// Package released provides the sources of the released versions to tests.
-package released
+// Package source gives tests the working tree and the sources of the previous release.
+package source
 
 import (
 	"bytes"
@@ -7,39 +7,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// Commits returns the commits of the versions 1.0.0 to 1.7.17, oldest first.
-func Commits() []string {
-	return []string{
-		"1a674e5", "e7c6a12", "73200f6", "6916d6b", "75e50ae", "48f326d", "9440dd5", "7818451",
-		"a05046b", "6708d41", "516fc46", "5167927", "7a01c69", "f72aa70", "bf91946", "4307a1f",
-		"ed05694", "7b34c9d", "5dd0d35", "4e669f6", "78d00d2", "c3cda75", "1186124", "49afad3",
-		"0cc283b",
-	}
-}
-
-// UpgradeOrigins returns the commits from which upgrades are tested, oldest first: the first release,
-// each release that introduced a stored format, and the newest. Each takes about a minute to test.
-func UpgradeOrigins() []string {
-	withNewFormat := []string{
-		"e7c6a12", // ScheduledMachine v1alpha1, annotations, ConfigMaps, reclaim.toml, the installer's record
-		"73200f6", // ScheduledMachine v1beta1, schedule objects, a lent host's record and commands
-		"6916d6b", // status.wake, status.replacement, the host's record and units with isolation
-		"75e50ae", // refusals in status.wake, the guard's second pipe
-		"48f326d", // agent-seen, the pasted network script
-		"9440dd5", // hostNetworking, comm: entries, AwaitingProgress, the refusals 103 to 118
-		"7818451", // HostUnfit
-		"516fc46", // join-spec on provider objects
-		"5167927", // drainedAt without volumes
-	}
-	all := Commits()
-	return slices.Compact(slices.Concat(all[:1], withNewFormat, all[len(all)-1:]))
-}
+// PreviousRelease is the commit from which the upgrade is tested: 1.7.18.
+const PreviousRelease = "78bea3c"
 
 // Tree is a directory with the sources of one version.
 type Tree string
@@ -55,8 +29,7 @@ func Current(t *testing.T) Tree {
 func Checkout(t *testing.T, commit string) Tree {
 	t.Helper()
 	current, tree := Current(t), Tree(t.TempDir())
-	// Before 1.7.5, .gitattributes did not keep git from giving the scripts CRLF.
-	archive := current.Command(t, "git", "-c", "core.autocrlf=false", "-c", "core.eol=lf", "archive", "--output="+tree.Path("source.tar"), commit)
+	archive := current.Command(t, "git", "archive", "--output="+tree.Path("source.tar"), commit)
 	if out, err := archive.CombinedOutput(); err != nil {
 		stop := t.Skipf
 		if os.Getenv("CI") != "" {

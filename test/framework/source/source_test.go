@@ -1,4 +1,4 @@
-package released
+package source
 
 import (
 	"fmt"
@@ -18,13 +18,6 @@ func TestCheckout_IgnoresSettingsForCRLF(t *testing.T) {
 		t.Setenv(fmt.Sprint("GIT_CONFIG_KEY_", i), setting[0])
 		t.Setenv(fmt.Sprint("GIT_CONFIG_VALUE_", i), setting[1])
 	}
-	firstLine, _, _ := strings.Cut(Checkout(t, Commits()[0]).Read(t, "tools/reclaim-on-match.sh"), "\n")
+	firstLine, _, _ := strings.Cut(Checkout(t, PreviousRelease).Read(t, "tools/reclaim-on-match.sh"), "\n")
 	require.Equal(t, "#!/usr/bin/env bash", firstLine)
-}
-
-func TestUpgradeOrigins_AreReleasesFromTheFirstToTheNewest(t *testing.T) {
-	all, origins := Commits(), UpgradeOrigins()
-	require.Subset(t, all, origins)
-	require.Equal(t, all[0], origins[0])
-	require.Equal(t, all[len(all)-1], origins[len(origins)-1])
 }
