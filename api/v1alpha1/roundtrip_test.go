@@ -57,7 +57,7 @@ func (s server) acceptsTheDocumentedObjects(t *testing.T) {
 func (s server) fillsDefaults(t *testing.T) {
 	s.create(t, fromFile(t, "weekend-cron.yaml"))
 	spec := s.stored(t, "weekend").Object["spec"].(map[string]any)
-	require.Equal(t, map[string]any{"cron": "* * * * 0,6", "enabled": true, "timezone": "UTC"}, spec["schedule"], "clients of 1.1.0 read both")
+	require.Equal(t, map[string]any{"cron": "* * * * 0,6", "enabled": true}, spec["schedule"], "admission has to see that the zone is missing")
 	require.EqualValues(t, 50, spec["priority"])
 	require.Equal(t, "5m", spec["gracefulShutdownTimeout"])
 	require.Equal(t, "5m", spec["nodeDrainTimeout"])

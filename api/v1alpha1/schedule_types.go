@@ -82,12 +82,12 @@ type Schedule struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[ \\\\t]*[0-9A-Za-z*,/?-]+([ \\\\t]+[0-9A-Za-z*,/?-]+){4}[ \\\\t]*$')",message="spec.schedule.cron: must have five fields (minute, hour, day of month, month and day of week), for example '* 9-17 * * 1-5'"
 	Cron string `json:"cron,omitempty"`
 
-	// timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. For a
+	// timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. A new machine
+	// with an owner needs it, unless its schedule is a reference. If unset, the zone is UTC. For a
 	// referenced TimeBasedSpotSchedule or CapitalMarketsSchedule, set the time zone in that object.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
-	// +kubebuilder:default=UTC
 	Timezone string `json:"timezone,omitempty"`
 
 	// enabled controls whether the schedule is in effect. If false, the machine is drained, removed

@@ -640,9 +640,9 @@ spec:
                     pattern: ^2[0-9]{3}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])$
                     type: string
                   timezone:
-                    default: UTC
                     description: |-
-                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. For a
+                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. A new machine
+                      with an owner needs it, unless its schedule is a reference. If unset, the zone is UTC. For a
                       referenced TimeBasedSpotSchedule or CapitalMarketsSchedule, set the time zone in that object.
                     maxLength: 64
                     minLength: 1
@@ -2025,9 +2025,9 @@ spec:
                     pattern: ^2[0-9]{3}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][01][0-9]:[0-5][0-9])$
                     type: string
                   timezone:
-                    default: UTC
                     description: |-
-                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. For a
+                      timezone is the IANA name of the schedule's time zone, for example Europe/Berlin. A new machine
+                      with an owner needs it, unless its schedule is a reference. If unset, the zone is UTC. For a
                       referenced TimeBasedSpotSchedule or CapitalMarketsSchedule, set the time zone in that object.
                     maxLength: 64
                     minLength: 1

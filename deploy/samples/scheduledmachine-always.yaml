@@ -11,6 +11,7 @@ spec:
   schedule:
     daysOfWeek: [mon-sun]
     hoursOfDay: ["0-23"]
+    timezone: Europe/Zurich
   killIfCommands: ["comm:idea", "comm:fsnotifier", "com.intellij.idea.Main"]
   returnAfter: 10m
   hostIsolation: Full

@@ -42,11 +42,13 @@ func TestAdmission_InManagementCluster(t *testing.T) {
 	t.Run("a change requires the rights for the templates", m.testChanges)
 	t.Run("a reference requires the right to read", m.testReferences)
 	t.Run("only the controller writes records", m.testRecords)
+	t.Run("the hours of a new machine need a zone", m.testNewZones)
+	t.Run("a stored machine keeps its zone", m.testStoredZones)
 }
 
 func withCron(name string) *v1alpha1.ScheduledMachine {
 	sm := testenv.ScheduledMachine(name, "127.0.8.1", "idea")
-	sm.Spec.Schedule = v1alpha1.Schedule{Cron: "* * * * *"}
+	sm.Spec.Schedule = v1alpha1.Schedule{Cron: "* * * * *", Timezone: "UTC"}
 	return sm
 }
 

@@ -119,10 +119,12 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 	if cmd.Flags().Changed("lend-while-locked") { // false also replaces the model's value
 		err = model.LendWhileLocked(o.whileLocked, o.like != "")
 	}
-	if err := cmp.Or(err, model.Use(o.sources)); err != nil {
+	zone, _ := localZone()
+	zoneIsLocal, zoneErr := model.DefaultZone(zone)
+	if err := cmp.Or(err, zoneErr, model.Use(o.sources)); err != nil {
 		return nil, err
 	}
-	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts), wakeNotes(found.Hosts),
+	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts, zoneIsLocal), wakeNotes(found.Hosts),
 		o.returnNotes(model, returnAfter), o.programNotes(), o.commentNotes(), o.versionNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
 	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)

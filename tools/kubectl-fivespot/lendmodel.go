@@ -54,12 +54,7 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 
 func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {
 	if like == "" {
-		model, err := lend.Sample()
-		if err != nil {
-			return model, err
-		}
-		zone, _ := localZone()
-		return model, model.Set(map[string]any{"schedule.timezone": zone})
+		return lend.Sample()
 	}
 	if !isManifest(like) {
 		return p.existing(ctx, like, "use --like with an existing machine or a manifest, or omit it")

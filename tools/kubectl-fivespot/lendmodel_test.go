@@ -136,3 +136,21 @@ func TestLend_CopiesTheServerSample(t *testing.T) {
 	require.Equal(t, v1alpha1.HostPriorityNormal, items[0].Spec.HostPriority)
 	require.Equal(t, "0%", items[0].Spec.MemoryReserve)
 }
+
+// Admission refuses a new machine whose own hours have no zone.
+func TestLend_GivesATemplatesHoursAZone(t *testing.T) {
+	t.Setenv("TZ", "Asia/Tokyo")
+	const hours = "schedule: {cron: '* 1 * * *'}"
+	for name, tt := range map[string]struct{ metadata, spec, zone string }{
+		"a manifest":          {"", hours, "Asia/Tokyo"},
+		"an existing machine": {"resourceVersion: '7'", hours, "UTC"},
+		"its own zone":        {"", "schedule: {cron: '* 1 * * *', timezone: Europe/Zurich}", "Europe/Zurich"},
+		"a reference":         {"", "schedule: {name: nights}", ""},
+	} {
+		manifest, notes := dryRun(t, twoHosts, "--ssh-secret=k", "--like="+file(t, "apiVersion: 5spot.finos.org/v1beta1\nkind: ScheduledMachine\n"+
+			"metadata: {"+tt.metadata+"}\nspec: {infrastructureSpec: {kind: RemoteMachine}, "+tt.spec+"}\n"))
+		require.Contains(t, manifest, "name: ws-2", notes)
+		require.Equal(t, tt.zone != "", strings.Contains(manifest, "timezone: "+tt.zone), name)
+		require.Equal(t, tt.zone == "Asia/Tokyo", strings.Contains(notes, "the template has no timezone"), name)
+	}
+}

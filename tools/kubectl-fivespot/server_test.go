@@ -123,7 +123,7 @@ func (s *server) reclaimed(t *testing.T, namespace string) {
 	disabled, now := false, metav1.NowMicro()
 	sm.Namespace, sm.Name = namespace, "ws-1"
 	sm.Spec.AfterReclaim, sm.Spec.ReturnAfter = v1alpha1.DisableSchedule, ""
-	sm.Spec.Schedule = v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Enabled: &disabled}
+	sm.Spec.Schedule = v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC", Enabled: &disabled}
 	require.NoError(t, s.admin.Create(t.Context(), sm))
 	sm.Status.Reclaim = &v1alpha1.ReclaimStatus{
 		ID: "r-1", Reason: "process-match: java", RequestedAt: now, ScheduleDisabledAt: &now, Removal: v1alpha1.Removal{ObservedAt: now},

@@ -6,3 +6,4 @@ resources:
   - cron-minutes.yaml
   - reclaim-record.yaml
   - template-rights.yaml
+  - timezone.yaml

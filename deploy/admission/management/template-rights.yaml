@@ -36,6 +36,7 @@ spec:
     - name: not-the-controller
       expression: request.userInfo.username != 'system:serviceaccount:5spot-system:5spot-controller'
     # Each pair is compared in both directions, so that a field that is added or removed counts as changed.
+    # A missing timezone equals UTC, which earlier CRDs stored as its default.
     - name: more-than-the-owners-fields-changes
       expression: >-
         oldObject == null ||
@@ -45,7 +46,8 @@ spec:
         ![[dyn(object.spec), dyn(oldObject.spec)], [dyn(oldObject.spec), dyn(object.spec)]].all(pair,
           pair[0].all(key, key in ['schedule', 'enabled', 'killSwitch'] || (key in pair[1] && pair[0][key] == pair[1][key]))) ||
         ![[dyn(object.spec.schedule), dyn(oldObject.spec.schedule)], [dyn(oldObject.spec.schedule), dyn(object.spec.schedule)]].all(pair,
-          pair[0].all(key, key in ['enabled', 'except'] || (key in pair[1] && pair[0][key] == pair[1][key])))
+          pair[0].all(key, key in ['enabled', 'except', 'timezone'] || (key in pair[1] && pair[0][key] == pair[1][key]))) ||
+        object.spec.schedule.?timezone.orValue('UTC') != oldObject.spec.schedule.?timezone.orValue('UTC')
   variables:
     # Resource and group of each kind, for example [remotemachines, infrastructure.cluster.x-k8s.io]. A kind with an irregular plural
     # is refused, except to users who may create every resource of its group.

@@ -16,7 +16,7 @@ func ScheduledMachine(name, address string, killIfCommands ...string) *v1alpha1.
 		},
 		Spec: v1alpha1.ScheduledMachineSpec{
 			ClusterName: Cluster,
-			Schedule:    v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}},
+			Schedule:    v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC"},
 			BootstrapSpec: v1alpha1.ObjectTemplate{
 				APIVersion: "bootstrap.cluster.x-k8s.io/v1beta1", Kind: "K0sWorkerConfig",
 				Spec: runtime.RawExtension{Raw: []byte(`{"version":"v1.37.2+k0s.0"}`)},

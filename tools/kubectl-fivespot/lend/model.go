@@ -141,6 +141,18 @@ func (m Model) Set(fields map[string]any) error {
 	return nil
 }
 
+// DefaultZone gives a schedule with its own hours a time zone if it has none, and reports whether
+// that is local. An existing machine without a zone runs in UTC, and so do its copies.
+func (m Model) DefaultZone(local string) (isLocal bool, _ error) {
+	switch {
+	case m.Field("schedule.timezone") != "", m.Field("schedule.name") != "":
+		return false, nil
+	case m.stored():
+		return false, m.Set(map[string]any{"schedule.timezone": "UTC"})
+	}
+	return true, m.Set(map[string]any{"schedule.timezone": local})
+}
+
 // LendWhileLocked sets spec.lendWhileLocked. Each unlock is then a reclaim, and with the usual
 // spec.returnAfter a coffee break would cost the whole night. So that becomes one hour, unless the
 // model is the user's own and decides what happens after a reclaim.
