@@ -201,6 +201,7 @@ func kubeconfigHasFewRights(t *testing.T, i *installation) {
 	kubectl(t, i.Child, "create clusterrole limited --verb=list --resource=nodes,pods,namespaces", "create clusterrolebinding limited --clusterrole=limited --user=limited")
 	put(t, i.ChildAdmin, router("ws-1", waiting("kube-router", "CrashLoopBackOff")))
 	i.finds(t, `warning children: not checked: .*DaemonSets.*`,
+		`warning workloads: not checked: .* no permission to list Services, Deployments, .*, Jobs .* => .*SECURITY.md#another-kubeconfig`,
 		`warning namespaces: not checked: the kubeconfig of cluster team-a-child has no permission to read APIServices .* => on the child cluster: kubectl get -A apiservices`,
 		`warning system-pods: kube-router fails .*`)
 	put(t, i.ChildAdmin, router("ws-1", running))

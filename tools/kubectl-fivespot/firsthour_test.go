@@ -63,7 +63,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 			}
 		}, 2*time.Minute, time.Second)
 	}
-	kubectl("create namespace lab")
+	kubectl("create namespace lab", "label namespace lab pod-security.kubernetes.io/enforce=baseline")
 	require.NoError(t, stubk0smotron.CreateCluster(t.Context(), s.admin, client.ObjectKey{Namespace: "lab", Name: "child"}, cp.Kubeconfig))
 	finds(check.Warning, "providers ok", "crd warning.*install-management", "ok you may install", "children warning.*install-child")
 	out, _ := s.run(t, "check", "-n=lab", "-o=wide")

@@ -66,7 +66,7 @@ func (c *Checker) addChildren(ctx context.Context, report *Report) {
 	for i := range found {
 		found[i].Check = cmp.Or(found[i].Check, "children")
 	}
-	report.addEach(found, "children", "namespaces", "ports", "node-ips", "dns", "system-pods", "firewall")
+	report.addEach(found, "children", "workloads", "namespaces", "ports", "node-ips", "dns", "system-pods", "firewall")
 }
 
 // children checks the clusters that machines are lent to or, before the first machine, all.
@@ -100,8 +100,8 @@ func (c *Checker) children(ctx context.Context) []Finding {
 	})
 }
 
-// child checks the installation in a child cluster and, if that answers, what runs there. The second
-// part has its own timeout, because it grows with the fleet.
+// child checks the installation in a child cluster and, if that answers, what runs there. The later
+// parts have their own timeouts, because they grow with the cluster.
 func (c *Checker) child(ctx context.Context, of child) []Finding {
 	name, lent, answers := c.name(of.namespace, of.name), c.lentNodes(of), false
 	found := about(c.onChild(ctx, of, childTimeout, func(ctx context.Context, api kubernetes.Interface) (found []Finding, err error) {
@@ -112,6 +112,9 @@ func (c *Checker) child(ctx context.Context, of child) []Finding {
 	if !answers {
 		return found
 	}
+	found = append(found, c.onChild(ctx, of, fleetTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
+		return under("workloads", cluster{api: api, child: name}.refused(ctx)), nil
+	})...)
 	var machines []*machine
 	for i := range c.machines {
 		if childOf(&c.machines[i]) == of {
