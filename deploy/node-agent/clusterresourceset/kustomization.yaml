@@ -2,7 +2,8 @@
 # cluster, in the namespace of the Cluster objects:
 #   kubectl apply -n NAMESPACE -k deploy/node-agent/clusterresourceset
 # `make generate` writes node-agent.yaml from deploy/node-agent. So set the image there, run it, and
-# apply this.
+# apply this. Each child cluster also needs the admission policies: see "With a ClusterResourceSet" in
+# docs/guides/install.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -3,8 +3,9 @@ image:
   repository: IMAGE_REPOSITORY
   digest: IMAGE_DIGEST
 
-# Refuse pods in namespaces that do not enforce the Pod Security level baseline or restricted, as
-# install-pod-security.yaml does. Otherwise they get a warning, and can be root on workstations.
+# Install the policies of install-pod-security.yaml, without which no machine with an owner joins.
+# They refuse pods in namespaces that do not enforce the Pod Security level baseline or restricted,
+# node ports, externalIPs, and volumes such as nfs. Label the namespaces first: see SECURITY.md.
 enforcePodSecurity: false
 
 # Resources of the installer's pod. The agent itself runs under systemd.
