@@ -22,8 +22,8 @@ func testThisVersion(t *testing.T) {
 		done`)
 	sm := createObject(t, scheduledMachine(t, "v1beta1", "priced", "later: in-spec, schedule: {apiVersion: "+providers+", kind: Price, name: power}"))
 	require.NoError(t, shared.Admin.Status().Patch(t.Context(), sm, mergePatch("status: {later: in-status}")))
-	neighbour := createObject(t, scheduledMachine(t, "v1alpha1", "neighbour", inline))
-	stored := createObject(t, scheduledMachine(t, "v1alpha1", "stored", "schedule: {enabled: false, "+always+"}"))
+	neighbour := createObject(t, scheduledMachine(t, "v1alpha1", "neighbour", "schedule: {timezone: UTC, "+always+"}"))
+	stored := createObject(t, scheduledMachine(t, "v1alpha1", "stored", "schedule: {enabled: false, timezone: UTC, "+always+"}"))
 	patch(t, stored, "spec: {bootstrapSpec: {spec: {strict: {release: v1}}}}")
 	require.NoError(t, shared.Admin.Status().Patch(t.Context(), stored, mergePatch("status: {observedGeneration: 2}"))) // as 1.1.0 has left it
 	startController(t, kubeconfigOf(t, shared.Management, testenv.ControllerUser))

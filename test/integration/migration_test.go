@@ -99,7 +99,7 @@ func testOrigin(t *testing.T, o origin) {
 	await(t, disabled, "phase:Disabled", "ready:false")
 	for sm, spec := range specs {
 		upgraded := runtime.DeepCopyJSONValue(spec).(map[string]any)
-		schedule := map[string]any{"enabled": true, "timezone": "UTC"} // the defaults
+		schedule := map[string]any{"enabled": true} // the default
 		maps.Copy(schedule, upgraded["schedule"].(map[string]any))
 		upgraded["schedule"] = schedule
 		require.Subset(t, sm.Object["spec"], upgraded)

@@ -25,8 +25,8 @@ spec:
     - name: refused
       expression: >-
         object.spec.?volumes.orValue([]).filter(v, !(
-          has(v.configMap) || has(v.csi) || has(v.downwardAPI) || has(v.emptyDir) || has(v.ephemeral) ||
-          has(dyn(v).image) || has(v.persistentVolumeClaim) || has(v.projected) || has(v.secret))).map(v, v.name)
+        has(v.configMap) || has(v.csi) || has(v.downwardAPI) || has(v.emptyDir) || has(v.ephemeral) ||
+        has(dyn(v).image) || has(v.persistentVolumeClaim) || has(v.projected) || has(v.secret))).map(v, v.name)
   validations:
     - expression: size(variables.refused) == 0
       reason: Forbidden

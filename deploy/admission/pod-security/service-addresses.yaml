@@ -32,7 +32,7 @@ spec:
     - name: gainsNodePort
       expression: >-
         object.spec.?ports.orValue([]).exists(port, has(port.nodePort) && (variables.isNew ||
-          !oldObject.spec.?ports.orValue([]).exists(old, old.?nodePort.orValue(0) == port.nodePort && old.protocol == port.protocol)))
+        !oldObject.spec.?ports.orValue([]).exists(old, old.?nodePort.orValue(0) == port.nodePort && old.protocol == port.protocol)))
     - name: gainsHealthCheckNodePort
       expression: >-
         has(object.spec.healthCheckNodePort) &&
