@@ -97,6 +97,9 @@ func (d *demo) startClusters(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if _, err := d.env.Child.RunKubectl(ctx, "label", "namespace", "default", "pod-security.kubernetes.io/enforce=baseline"); err != nil {
+		return err
+	}
 	d.say("starting 5spot-controller")
 	d.controller, err = d.env.StartController(d.env.Management.Kubeconfig, "--probe-hosts=false", "--log-format=text")
 	if err == nil {

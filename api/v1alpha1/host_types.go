@@ -32,6 +32,21 @@ const (
 // HidesFiles reports whether the value is Files or Full.
 func (i HostIsolation) HidesFiles() bool { return i == HostIsolationFiles || i == HostIsolationFull }
 
+// HasOwner reports whether the host has an owner to protect. Only a server has none: it has no
+// killIfCommands, and the hostPriority Normal.
+func (s *ScheduledMachineSpec) HasOwner() bool {
+	return len(s.KillIfCommands) > 0 || s.HostPriority != HostPriorityNormal
+}
+
+// Isolation returns hostIsolation, which is Full by default if the host has an owner. For a server it
+// may be empty, which means Mounts.
+func (s *ScheduledMachineSpec) Isolation() HostIsolation {
+	if s.HostIsolation == "" && s.HasOwner() {
+		return HostIsolationFull
+	}
+	return s.HostIsolation
+}
+
 // HostNetworking selects whether the Node shares the host's IP address or has a dedicated one.
 // +kubebuilder:validation:Enum=Shared;Dedicated
 type HostNetworking string

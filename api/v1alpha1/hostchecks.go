@@ -2,7 +2,8 @@ package v1alpha1
 
 const (
 	// KubeRouterAnnotation on a ScheduledMachine says for which IP families its cluster runs
-	// kube-router: "none", "ipv4", "ipv6" or "dual-stack". A host tests its firewall only for those.
+	// kube-router: "none", "ipv4", "ipv6" or "dual-stack". A host tests its firewall only for those,
+	// and hostIsolation Full needs one of them.
 	// The annotation is ignored if the controller finds kube-router's DaemonSet in the child cluster.
 	KubeRouterAnnotation = "5spot.finos.org/kube-router"
 	// SkippedChecksAnnotation is on the Machine and its bootstrap object; it lists the checks that the

@@ -46,6 +46,14 @@ const (
 	// ReasonOtherName: the Rust version created the Machine of this ScheduledMachine under
 	// another name. The controller neither changes it nor creates a second one.
 	ReasonOtherName = "OtherName"
+	// ReasonNoPodSecurity: the machine has an owner, and its child cluster does not enforce the policies
+	// of install-pod-security.yaml.
+	ReasonNoPodSecurity = "NoPodSecurity"
+	// ReasonPoliciesForbidden: the child cluster's kubeconfig may not read those policies.
+	ReasonPoliciesForbidden = "PoliciesForbidden"
+	// ReasonNoIsolation: the machine has an owner, and spec.hostIsolation cannot hold with its provider
+	// or with the child cluster's network plugin.
+	ReasonNoIsolation = "NoIsolation"
 	// ReasonKindNotServed: the management cluster does not serve the kind of spec.bootstrapSpec or
 	// spec.infrastructureSpec.
 	ReasonKindNotServed = "KindNotServed"

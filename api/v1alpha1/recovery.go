@@ -16,11 +16,8 @@ const AddressAnnotation = "5spot.finos.org/address"
 
 // Results of ScheduledMachine.AgentCheck.
 const (
-	// AgentCheckAuto is the default. It requires an armed agent, with spec.killIfCommands if the agent
-	// is known to get its list from the controller. In a child cluster without the installer, it requires
-	// nothing of a Node on which no agent has reported.
-	AgentCheckAuto = "auto"
-	// AgentCheckStrict is AgentCheckAuto without the exception for child clusters without the installer.
+	// AgentCheckStrict is the default. It requires an armed agent, with spec.killIfCommands if the agent
+	// is known to get its list from the controller.
 	AgentCheckStrict = "strict"
 	// AgentCheckCurrentList requires an agent that is armed with spec.killIfCommands.
 	AgentCheckCurrentList = "current-list"
@@ -31,9 +28,8 @@ const (
 	AgentCheckOff = "off"
 )
 
-// AgentCheck returns what the Node needs to take pods. An unknown value of AgentCheckAnnotation
-// counts as AgentCheckAuto; known is then false. With spec.lendWhileLocked, AgentCheckAuto becomes
-// AgentCheckStrict, because only the agent notices the owner's return to a program that is open.
+// AgentCheck returns what the Node needs to take pods. The value "auto" of AgentCheckAnnotation means
+// AgentCheckStrict. So does an unknown value; known is then false.
 func (sm *ScheduledMachine) AgentCheck() (check string, known bool) {
 	value := strings.ToLower(strings.Trim(sm.Annotations[AgentCheckAnnotation], " \t\r\n\"'"))
 	switch {
@@ -42,11 +38,7 @@ func (sm *ScheduledMachine) AgentCheck() (check string, known bool) {
 	case value == AgentCheckOff || value == AgentCheckStrict || value == AgentCheckOwnList || value == AgentCheckCurrentList:
 		return value, true
 	}
-	known = value == "" || value == AgentCheckAuto
-	if sm.Spec.LendWhileLocked {
-		return AgentCheckStrict, known
-	}
-	return AgentCheckAuto, known
+	return AgentCheckStrict, value == "" || value == "auto"
 }
 
 // Conditions of a machine that cannot be lent although its schedule is open.
@@ -110,6 +102,4 @@ const (
 	ReasonSilent = "Silent"
 	// ReasonNotTainted: the agent is not armed, and the child cluster rejected the taint for that.
 	ReasonNotTainted = "NotTainted"
-	// ReasonNoInstaller: the Node takes pods without an agent, because nothing in its cluster installs one.
-	ReasonNoInstaller = "NoInstaller"
 )

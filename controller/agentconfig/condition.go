@@ -181,13 +181,9 @@ func (d desired) mirror(o *observed) *verdict {
 
 // unreported returns the condition for a Node on which no agent has reported.
 func (d desired) unreported(o *observed) *verdict {
-	switch {
-	case d.noInstaller:
-		return no(v1alpha1.ReasonNoInstaller, "Node %s takes pods although no agent has reported, because the child cluster has no DaemonSet %s. "+
-			"Unless the shell tool runs on the host, its owner cannot reclaim it: apply install-child.yaml with the child cluster's --kubeconfig", d.node.Name, installerName)
-	case d.lostInstaller:
-		return no(v1alpha1.ReasonInstalling, "Node %s takes no pods: this machine or its cluster has had an agent, none reports now, and the child cluster has no DaemonSet %s. "+
-			"Apply install-child.yaml with the child cluster's --kubeconfig, or start the agent or the shell tool on the host", d.node.Name, installerName)
+	if o.noInstaller && d.awaitsInstaller() {
+		return no(v1alpha1.ReasonInstalling, "No agent has reported on Node %s, and the child cluster has no DaemonSet %s. "+
+			"Run `kubectl apply --server-side -f install-child.yaml --kubeconfig CHILD`, or start the agent or the shell tool on the host", d.node.Name, installerName)
 	}
 	return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
 		o.forbidden(), d.remedy("a program that reports no state", v1alpha1.AgentCheckOff)))

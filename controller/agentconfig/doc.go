@@ -14,8 +14,7 @@
 //
 // A Node has the taint reclaim.TaintAgentNotArmed unless its agent is armed with the current list
 // or its own, and renews its state. Package scheduledmachine removes a machine whose Node keeps that
-// taint. With agent-check "auto", a cluster without the installer is exempt until an agent has
-// reported. An annotation of the ScheduledMachine records that, because Nodes come and go.
+// taint.
 //
 // The Node of one of this controller's Machines is taken over from another controller, with its
 // ConfigMap: that one was moved or lost, and the owner would otherwise have no agent.

@@ -22,33 +22,17 @@ const (
 	installerInterval = time.Minute
 )
 
-// exemptWithoutInstaller sets noInstaller of the machines if their cluster has no installer, or
-// lostInstaller if they have had an agent. If the DaemonSet cannot be read, they keep requiring an agent.
-// asked reports whether any machine depends on the answer.
-func exemptWithoutInstaller(ctx context.Context, connection *childcluster.Connection, machines []desired) (asked bool) {
-	if !slices.ContainsFunc(machines, desired.dependsOnInstaller) {
-		return false
-	}
-	var found appsv1.DaemonSetList
-	err := listInstaller(ctx, connection, &found, client.Limit(1))
-	if err != nil || len(found.Items) > 0 {
-		return true
-	}
-	hadInstaller := clusterHadInstaller(machines)
-	for i, d := range machines {
-		if d.dependsOnInstaller() {
-			hadAgent := hadInstaller || d.agentSeen() != ""
-			machines[i].noInstaller, machines[i].lostInstaller = !hadAgent, hadAgent
-		}
-	}
-	return true
+// awaitsInstaller reports whether the machine needs an agent, and neither an agent nor the shell tool
+// has reported on its Node.
+func (d desired) awaitsInstaller() bool {
+	check, _ := d.sm.AgentCheck()
+	return check != v1alpha1.AgentCheckOff && d.wantsAgent() && d.node.AgentState == ""
 }
 
-// dependsOnInstaller reports whether the shell tool of 1.2.0 or earlier, which reports no state, may
-// protect the owner.
-func (d desired) dependsOnInstaller() bool {
-	check, _ := d.sm.AgentCheck()
-	return check == v1alpha1.AgentCheckAuto && d.wantsAgent() && d.node.AgentState == ""
+// lacksInstaller reports whether the child cluster is known to have no DaemonSet of the installer.
+func lacksInstaller(ctx context.Context, connection *childcluster.Connection) bool {
+	var found appsv1.DaemonSetList
+	return listInstaller(ctx, connection, &found, client.Limit(1)) == nil && len(found.Items) == 0
 }
 
 // RollsOut reports whether the installer's DaemonSet has Nodes left to update. It returns false if

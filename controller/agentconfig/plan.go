@@ -25,10 +25,6 @@ type desired struct {
 	unmapped bool
 	// expired is true if the agent has stopped renewing its state.
 	expired bool
-	// noInstaller is true if no agent is required, because the child cluster has nothing that installs one.
-	noInstaller bool
-	// lostInstaller replaces noInstaller once the machine or its cluster has had an agent.
-	lostInstaller bool
 	// yields is true while the Node is left to another controller.
 	yields bool
 	// doubtful is the name of a Node that Cluster API mapped to the machine and that may belong to
@@ -79,6 +75,8 @@ type observed struct {
 	configOf map[string]string
 	// machines are the Machines of the namespace, by Node; nil if the cluster has no ScheduledMachine.
 	machines map[string][]unstructured.Unstructured
+	// noInstaller is true if a machine waits for its agent, and the installer's DaemonSet does not exist.
+	noInstaller bool
 	// failed has the writes that the child cluster refused, by Node; under "" the one that concerns
 	// all Nodes.
 	failed map[string]failure

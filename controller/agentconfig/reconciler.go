@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -111,10 +112,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		return ctrl.Result{}, err
 	}
 	next := r.memory.recall(key, seen, machines, time.Now())
-	if exemptWithoutInstaller(ctx, connection, machines) {
+	retry, err := seen.apply(ctx, connection, machines)
+	if slices.ContainsFunc(machines, desired.awaitsInstaller) {
+		seen.noInstaller = lacksInstaller(ctx, connection)
 		next = min(cmp.Or(next, installerInterval), installerInterval)
 	}
-	retry, err := seen.apply(ctx, connection, machines)
 	stale, reportErr := r.report(ctx, machines, seen, unreachable)
 	if err := errors.Join(readErr, err, reportErr); err != nil {
 		return ctrl.Result{}, err

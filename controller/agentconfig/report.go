@@ -18,8 +18,8 @@ import (
 // errStale is returned if the informer cache does not have the latest ScheduledMachine yet.
 var errStale = errors.New("the informer cache has an older object")
 
-// report sets condition AgentReady and AgentSeenAnnotation of the ScheduledMachines. retry is true
-// when one has to be read again.
+// report sets condition AgentReady of the ScheduledMachines. retry is true when one
+// has to be read again.
 func (r *Reconciler) report(ctx context.Context, all []desired, seen *observed, unreachable error) (retry bool, err error) {
 	var errs []error
 	for _, d := range all {
@@ -30,9 +30,6 @@ func (r *Reconciler) report(ctx context.Context, all []desired, seen *observed, 
 			if err = r.Live.Get(ctx, client.ObjectKeyFromObject(d.sm), live); err == nil {
 				err = r.conditionOf(ctx, live, d, seen, unreachable)
 			}
-		}
-		if err == nil {
-			err = r.storeSeen(ctx, d)
 		}
 		again := errors.Is(err, errStale) || apierrors.IsConflict(err)
 		retry = retry || again

@@ -24,14 +24,11 @@ func stateOf(node *childcluster.Node) reclaim.AgentState {
 // mayTakePods reports whether the agent protects the owner, or an administrator has opted out.
 func (d desired) mayTakePods() bool {
 	check, _ := d.sm.AgentCheck()
-	if check == v1alpha1.AgentCheckOff || d.noInstaller || d.optedOut() {
+	if check == v1alpha1.AgentCheckOff || d.optedOut() {
 		return true
 	}
 	state := stateOf(d.node)
-	// An agent of an earlier version neither renews its state nor reports whether its list is its own.
-	mayBeOwn := check != v1alpha1.AgentCheckCurrentList && state.RenewedAt == ""
-	listAccepted := d.acceptsList(state) || mayBeOwn
-	return !d.expired && listAccepted && slices.Contains([]string{reclaim.StateArmed, reclaim.StateRequesting, reclaim.StateRequested}, state.State)
+	return !d.expired && d.acceptsList(state) && slices.Contains([]string{reclaim.StateArmed, reclaim.StateRequesting, reclaim.StateRequested}, state.State)
 }
 
 func (d desired) acceptsList(state reclaim.AgentState) bool {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -27,12 +26,4 @@ func UnarmedSince(sm *v1alpha1.ScheduledMachine, node *childcluster.Node) time.T
 		return cmp.Or(node.NotArmedSince, node.Created)
 	}
 	return meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady).LastTransitionTime.Time
-}
-
-// PredatesCheck reports whether a controller before 1.2.0 created the Machine, and no agent has
-// reported on its Node. The shell tool may protect the owner, so the pods that run are kept.
-func PredatesCheck(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node) bool {
-	_, recent := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
-	check, _ := sm.AgentCheck()
-	return !recent && node != nil && check == v1alpha1.AgentCheckAuto && node.AgentState == ""
 }

@@ -52,6 +52,7 @@ uploaded /etc/haproxy/certs/server.crt
 uploaded /etc/haproxy/certs/server.key
 uploaded /var/lib/k0s/images/a.tar
 created /usr/local/bin/k0s
+isolation Full
 program /usr/local/bin/k0s
 download https://get.k0s.sh
 k0s-directory /var/lib/k0s
@@ -82,6 +83,7 @@ func TestBootstrap_MergesKubeletFlags(t *testing.T) {
 	} {
 		sm := lent(t, "v1beta2", `{"args":["--debug"`+test.args+`]}`, remoteMachine)
 		sm.Spec.KillIfCommands, sm.Spec.HostPriority, sm.Spec.MemoryReserve = nil, v1alpha1.HostPriority(test.priority), test.reserve
+		sm.Spec.HostIsolation = v1alpha1.HostIsolationMounts
 		bootstrap, err := Bootstrap(sm)
 		require.NoError(t, err)
 		require.Equal(t, []any{"--debug", `--kubelet-extra-args="` + test.want + `"`}, bootstrap.Object["spec"].(map[string]any)["args"])

@@ -7,12 +7,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
-	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/repair"
 	"5spot.finos.org/node-reclaim/controller/status"
@@ -37,13 +35,7 @@ func (r *Reconciler) collect(ctx context.Context, child *childcluster.Connection
 		o := observed{sm: sm, node: nodes[nodeName(sm)]}
 		// A Node takes pods before Cluster API has mapped it, so one with the Machine's name counts, too.
 		if node := cmp.Or(o.node, nodes[sm.Name]); agentconfig.Unarmed(sm, node) {
-			machine, err := capi.GetMachine(ctx, r.Client, r.Version, client.ObjectKeyFromObject(sm))
-			if err != nil {
-				return nil, err
-			}
-			if machine != nil && !agentconfig.PredatesCheck(sm, machine, node) {
-				o.unarmed = node
-			}
+			o.unarmed = node
 		}
 		facts[i] = o.facts(connected)
 	}

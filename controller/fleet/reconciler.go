@@ -20,7 +20,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 	"5spot.finos.org/node-reclaim/controller/repair"
@@ -40,8 +39,6 @@ type Reconciler struct {
 	// Client reads from the informer cache.
 	Client   client.Reader
 	Children *childcluster.Cache
-	// Version is the version of the Machines that the management cluster serves.
-	Version capi.Version
 	// Now is the clock.
 	Now func() time.Time
 

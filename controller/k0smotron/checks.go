@@ -63,17 +63,54 @@ func rewrittenFilters(sm *v1alpha1.ScheduledMachine, daemonSets []appsv1.DaemonS
 }
 
 func kubeRouterIn(daemonSets []appsv1.DaemonSet) (enabled families, found bool) {
+	commands := routerCommands(daemonSets)
+	for _, words := range commands {
+		enabled.ipv4 = enabled.ipv4 || mayBeOn(words, "--enable-ipv4", true)
+		enabled.ipv6 = enabled.ipv6 || mayBeOn(words, "--enable-ipv6", false)
+	}
+	return enabled, len(commands) > 0
+}
+
+// routerCommands returns the words of the command line of each container of kube-router.
+func routerCommands(daemonSets []appsv1.DaemonSet) (commands [][]string) {
 	for _, daemonSet := range daemonSets {
 		for _, container := range daemonSet.Spec.Template.Spec.Containers {
 			if strings.Contains(container.Name+" "+container.Image, "kube-router") {
-				words := strings.Fields(strings.Join(slices.Concat(container.Command, container.Args), " "))
-				enabled.ipv4 = enabled.ipv4 || mayBeOn(words, "--enable-ipv4", true)
-				enabled.ipv6 = enabled.ipv6 || mayBeOn(words, "--enable-ipv6", false)
-				found = true
+				commands = append(commands, strings.Fields(strings.Join(slices.Concat(container.Command, container.Args), " ")))
 			}
 		}
 	}
-	return enabled, found
+	return commands
+}
+
+// Router is what kube-router does in a child cluster.
+type Router int
+
+// Results of RouterOf.
+const (
+	RouterNotSeen Router = iota
+	// RouterBesidePlugin only enforces NetworkPolicies or proxies Services. Pods are not on its bridge.
+	RouterBesidePlugin
+	// RouterRunsNetwork is the cluster's network plugin.
+	RouterRunsNetwork
+)
+
+// RouterOf returns what the kube-router among some DaemonSets does.
+func RouterOf(daemonSets []appsv1.DaemonSet) Router {
+	router := RouterNotSeen
+	for _, words := range routerCommands(daemonSets) {
+		if mayBeOn(words, "--run-router", true) && mayBeOn(words, "--enable-cni", true) {
+			return RouterRunsNetwork
+		}
+		router = RouterBesidePlugin
+	}
+	return router
+}
+
+// DeclaresRouter reports whether KubeRouterAnnotation names an IP family.
+func DeclaresRouter(sm *v1alpha1.ScheduledMachine) bool {
+	declared, _ := declaredFamilies(sm)
+	return declared != families{}
 }
 
 // mayBeOn returns the last value of a boolean flag. A value from a variable counts as true.

@@ -119,7 +119,7 @@ func explainLogin(namespace, failureMessage string) string {
 func JoinSpec(sm *v1alpha1.ScheduledMachine) string {
 	spec := sm.Spec
 	fields := []any{
-		specOf(spec.BootstrapSpec), specOf(spec.InfrastructureSpec), spec.HostIsolation, spec.HostPriority, spec.MemoryReserve,
+		specOf(spec.BootstrapSpec), specOf(spec.InfrastructureSpec), spec.Isolation(), spec.HostPriority, spec.MemoryReserve,
 	}
 	if isDedicated(sm) { // other machines keep the hash that released versions stored
 		fields = append(fields, spec.HostNetworking)

@@ -1,12 +1,16 @@
 package k0smotron
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
 func TestExplainFailure(t *testing.T) {
@@ -85,4 +89,13 @@ func TestFailureMessage_FallsBackToTheCondition(t *testing.T) {
 			require.Equal(t, tt.reason, reason)
 		})
 	}
+}
+
+func TestJoinSpec_HashesTheEffectiveIsolation(t *testing.T) {
+	hash := func(priority v1alpha1.HostPriority, isolation v1alpha1.HostIsolation) string {
+		return JoinSpec(&v1alpha1.ScheduledMachine{Spec: v1alpha1.ScheduledMachineSpec{HostPriority: priority, HostIsolation: isolation}})
+	}
+	require.Equal(t, hash("", v1alpha1.HostIsolationFull), hash("", ""))
+	stored := sha256.Sum256([]byte(`[null,null,"","Normal",""]`))
+	require.Equal(t, hex.EncodeToString(stored[:16]), hash(v1alpha1.HostPriorityNormal, ""), "a server keeps its Machine")
 }

@@ -32,7 +32,7 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 		Uploaded:        []string{fileIn(remote["workingDir"], "/etc/k0smotron", "k0s_install.sh"), ingress + "ca.crt", ingress + "server.crt", ingress + "server.key"},
 		Idle:            sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
 		MemoryReserve:   sm.Spec.MemoryReserve,
-		Isolation:       string(sm.Spec.HostIsolation),
+		Isolation:       string(sm.Spec.Isolation()),
 		MACAddress:      macAddress(sm),
 		Program:         fileIn(bootstrap["k0sInstallDir"], "/usr/local/bin", "k0s"),
 		Download:        downloadOf(bootstrap),

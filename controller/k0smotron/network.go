@@ -28,6 +28,12 @@ func HasOwnNetwork(sm *v1alpha1.ScheduledMachine) bool {
 	return isDedicated(sm) || hasNamespaceDropIn(sm)
 }
 
+// FiltersPods reports whether the host's firewall keeps pods from the owner's networks. With a network
+// namespace of its own, the cluster cannot reach them, whatever its network plugin is.
+func FiltersPods(sm *v1alpha1.ScheduledMachine) bool {
+	return sm.Spec.Isolation() == v1alpha1.HostIsolationFull && GetsJoinCheck(sm) && !HasOwnNetwork(sm)
+}
+
 // hasNamespaceDropIn reports whether a file of the K0sWorkerConfig gives k0s a network namespace.
 // The host's scripts look for the same line on its disk.
 func hasNamespaceDropIn(sm *v1alpha1.ScheduledMachine) bool {

@@ -46,7 +46,7 @@ func TestHasOwnNetwork(t *testing.T) {
 }
 
 func TestDedicated_ReachesHostAndNode(t *testing.T) {
-	sm := manifest(t, dedicatedSample, versionLine, "      preK0sCommands: [mine]\n", "hostIsolation: Full", "hostPriority: Normal\n  memoryReserve: 0%")
+	sm := manifest(t, dedicatedSample, versionLine, "      preK0sCommands: [mine]\n", "hostNetworking: Dedicated\n", "hostNetworking: Dedicated\n  hostIsolation: Mounts\n  hostPriority: Normal\n  memoryReserve: 0%\n")
 	spec := extendedSpec(sm)
 	require.Equal(t, []any{hostscripts.JoinCommand, "mine", hostscripts.AddressCommand, hostscripts.DownloadCommand}, spec["preK0sCommands"])
 	require.Contains(t, spec["args"], `--kubelet-extra-args="`+hostscripts.ResolverFlag+`"`)

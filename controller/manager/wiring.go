@@ -64,7 +64,7 @@ func Wire(p Parts, o Options) Reconcilers {
 	if o.ProbeHosts {
 		hosts.Probe, hosts.Kubelet = p.SSH, p.Listens
 	}
-	fleets := &fleet.Reconciler{Client: p.Client, Children: p.Children, Version: p.Version, Now: time.Now}
+	fleets := &fleet.Reconciler{Client: p.Client, Children: p.Children, Now: time.Now}
 	return Reconcilers{
 		Fleets: fleets,
 		Emergencies: &emergency.Reconciler{

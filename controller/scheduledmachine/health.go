@@ -112,12 +112,10 @@ func (s *scope) replaceable(ctx context.Context) bool {
 
 func (s *scope) kubeletReports() bool { return s.node != nil && !s.node.Silent }
 
-func (s *scope) works() bool { return s.hasReadyNode() && !agentconfig.Unarmed(s.sm, s.node) }
+func (s *scope) works() bool { return s.hasReadyNode() && !s.lacksAgent() }
 
 // lacksAgent reports whether nothing on the host protects its owner.
-func (s *scope) lacksAgent() bool {
-	return agentconfig.Unarmed(s.sm, s.node) && !agentconfig.PredatesCheck(s.sm, s.machine, s.node)
-}
+func (s *scope) lacksAgent() bool { return agentconfig.Unarmed(s.sm, s.node) }
 
 // worksUnmapped reports whether the Node with the Machine's name works, although Cluster API has not
 // mapped it. Any other Node can cause that by registering with the same providerID.

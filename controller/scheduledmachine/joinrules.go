@@ -13,8 +13,12 @@ import (
 type ban struct {
 	// message becomes status.message.
 	message string
+	// fault is the reason of a Fault, if only a user can end the ban.
+	fault string
 	// keepsMachine is true if a Machine that has not joined must not be removed.
 	keepsMachine bool
+	// unverified is true if the ban ends with the next successful read. It delays a wake, and keeps its timers.
+	unverified bool
 }
 
 // joinBan is the only answer to whether a machine that is due may join now. During a ban no Machine
@@ -23,7 +27,7 @@ type ban struct {
 //
 // A new rule is a case here, and the first that applies wins. It may read what the observation has put
 // in the scope, but not the state, which depends on it. A change of the ScheduledMachine, or of the
-// Cluster's spec or annotations, triggers a reconcile.
+// Cluster's spec or annotations, triggers a reconcile. For other facts, the observation has to requeue.
 func (s *scope) joinBan() ban {
 	cluster, replacement := s.sm.Spec.ClusterName, s.condition(v1alpha1.ConditionReplacement)
 	switch {
@@ -37,6 +41,8 @@ func (s *scope) joinBan() ban {
 		return ban{message: "spec.hostNetworking is now Dedicated, and the Machine would join in the host's network"}
 	case s.machine == nil && s.fault != nil:
 		return ban{message: s.fault.Error()}
+	case s.unprotected != nil:
+		return protectionBan(s.unprotected)
 	case s.machine == nil && replacement.reason == v1alpha1.ReasonBackingOff:
 		return ban{message: replacement.message}
 	}
@@ -54,7 +60,11 @@ func (s *scope) wouldShareNetwork() bool {
 
 // awaitPermission delays the creation of a Machine during a ban.
 func awaitPermission(_ context.Context, s *scope) (wait, error) {
-	result := wait{message: s.joinBan().message}
+	b := s.joinBan()
+	result := wait{message: b.message}
+	if b.fault != "" {
+		return result, &Fault{Reason: b.fault, Message: b.message}
+	}
 	if s.cluster == nil {
 		result.reason = v1alpha1.ReasonClusterGone
 	}
@@ -62,21 +72,28 @@ func awaitPermission(_ context.Context, s *scope) (wait, error) {
 }
 
 // joinWithdrawn reports whether a ban removes the Machine. Waiting would stop nothing, because k0smotron
-// retries a join by itself. The removal continues if the host joins in the meantime.
+// retries a join by itself.
 func (s *scope) joinWithdrawn() bool {
-	if s.machine == nil {
-		return false
-	}
-	shutdown := s.sm.Status.Shutdown
-	if leaves := shutdown != nil && shutdown.MachineUID == s.machine.GetUID(); !leaves && isSetUp(s.machine) {
+	if s.machine == nil || !s.isWithdrawable() {
 		return false
 	}
 	b := s.joinBan()
 	return b.message != "" && !b.keepsMachine
 }
 
+// isWithdrawable reports whether a ban applies to the Machine, which must exist. A removal continues if
+// the host joins in the meantime.
+func (s *scope) isWithdrawable() bool {
+	shutdown := s.sm.Status.Shutdown
+	leaves := shutdown != nil && shutdown.MachineUID == s.machine.GetUID()
+	return leaves || !isSetUp(s.machine)
+}
+
 // wantsHost reports whether the machine would be lent if its host were on.
-func (s *scope) wantsHost() bool { return s.facts().due() && s.joinBan() == ban{} }
+func (s *scope) wantsHost() bool {
+	b := s.joinBan()
+	return s.facts().due() && (b == ban{} || b.unverified)
+}
 
 // isSetUp reports whether the provider has set up the host of a Machine. After a restore, only its spec
 // shows that.

@@ -54,7 +54,10 @@ func (r *Reconciler) lifecycle() map[state]row {
 
 // observation returns the steps that fill the scope. None of them waits, or writes to an API server.
 func (r *Reconciler) observation() []step {
-	return []step{r.readSchedule, r.readCluster, r.readMachine, r.readAddressChange, r.readNode, planTaints, r.inspectHost, r.readProviderQueue, r.diagnose, r.readDecision}
+	return []step{
+		r.readSchedule, r.readCluster, r.readMachine, r.readAddressChange, r.readNode, r.readProtection, planTaints, r.inspectHost,
+		r.readProviderQueue, r.diagnose, r.readDecision,
+	}
 }
 
 // preparation returns the steps that precede those of every state, and may change which state that is.

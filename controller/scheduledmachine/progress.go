@@ -68,8 +68,6 @@ func (s *scope) agentFault() verdict {
 	switch {
 	case s.machine.GetDeletionTimestamp() != nil:
 		return verdict{}
-	case agent.reason == v1alpha1.ReasonNoInstaller:
-		return verdict{} // the shell tool may protect the owner
 	case agent.reason == v1alpha1.ReasonNoNode, agent.reason == v1alpha1.ReasonInstalling && !s.node.NotArmed:
 		return verdict{} // the condition lags behind the Node
 	}

@@ -49,6 +49,7 @@ func newFixture(t *testing.T, changes ...func(*v1alpha1.ScheduledMachine)) *fixt
 	sm := &v1alpha1.ScheduledMachine{}
 	sm.Namespace, sm.Name, sm.UID, sm.Finalizers = "team-a", "ws-1", "sm-1", []string{v1alpha1.Finalizer}
 	sm.Spec.ClusterName, sm.Spec.KillIfCommands = "child", []string{"idea"}
+	sm.Spec.HostIsolation = v1alpha1.HostIsolationNone // test/scenarios covers what the other levels need
 	sm.Spec.Schedule = v1alpha1.Schedule{DaysOfWeek: []string{"mon-fri"}, HoursOfDay: []string{"19-6"}, Timezone: "Europe/Zurich"}
 	sm.Spec.BootstrapSpec = v1alpha1.ObjectTemplate{
 		APIVersion: "bootstrap.cluster.x-k8s.io/v1beta1", Kind: "K0sWorkerConfig", Spec: runtime.RawExtension{Raw: []byte(`{"version":"v1"}`)},

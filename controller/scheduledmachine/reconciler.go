@@ -26,6 +26,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/fleet"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
+	"5spot.finos.org/node-reclaim/controller/protection"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 	"5spot.finos.org/node-reclaim/controller/setup"
 )
@@ -75,8 +76,9 @@ type Reconciler struct {
 	Now func() time.Time
 
 	// creating has the addresses of the hosts for which a reconcile is about to create a Machine.
-	creating sync.Map
-	failures failures
+	creating    sync.Map
+	failures    failures
+	protections protection.Cache
 	// unfitAddresses has the address of each ScheduledMachine with the condition HostUnfit, by its key.
 	unfitAddresses sync.Map
 	// departed has the UID of the last Machine that deleteDeadPods has handled, by the same key.

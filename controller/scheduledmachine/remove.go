@@ -69,10 +69,13 @@ func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait,
 	return wait{message: cause + ", so the Machine is created again"}, capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID())
 }
 
-// joinSpecChanged reports whether a new Machine would join in another way.
+// joinSpecChanged reports whether a new Machine would join in another way. A Machine without a record
+// has no isolation, so it must not retry on a host with an owner.
 func joinSpecChanged(s *scope) bool {
 	made, known := s.machine.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
-	return known && made != k0smotron.JoinSpec(s.sm) && k0smotron.GetsJoinCheck(s.sm) && mayJoin(s.condition(v1alpha1.ConditionTemplatesValid).reason)
+	mayLackIsolation := s.sm.Spec.HasOwner() && s.joinFailure() != ""
+	changed := made != k0smotron.JoinSpec(s.sm) && (known || mayLackIsolation)
+	return changed && k0smotron.GetsJoinCheck(s.sm) && mayJoin(s.condition(v1alpha1.ConditionTemplatesValid).reason)
 }
 
 // mayHaveNode reports whether a Node of a Machine without a nodeRef may exist, as after a restore.

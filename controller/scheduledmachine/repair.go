@@ -92,8 +92,6 @@ func awaitingMessage(s *scope) string {
 		message += ", and its pods were deleted"
 	}
 	switch {
-	case s.lacks == v1alpha1.ReasonAgentNotArmed && !s.lacksAgent():
-		return message + ". It stays, because it joined before the upgrade"
 	case s.decision.Cause == repair.Installing:
 		return message + ". It stays for up to an hour, because the agent's image is being pulled"
 	case s.decision.Cause != "":

@@ -10,6 +10,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/controller/protection"
 	"5spot.finos.org/node-reclaim/controller/repair"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 )
@@ -31,6 +32,8 @@ type scope struct {
 	// child is nil while the child cluster is unreachable; childErr is then the cause.
 	child    *childcluster.Connection
 	childErr error
+	// unprotected is why the owner would not be protected if the machine joined now.
+	unprotected *protection.Gap
 	// nodeGone reports whether the Node had registered and no longer exists.
 	node     *childcluster.Node
 	nodeGone bool

@@ -76,7 +76,9 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value }} machines need a person: {{ $labels.reason }}"
-            description: "kubectl fivespot status -A lists the machines, each with its cause and the next step."
+            description: >-
+              {{ if eq $labels.reason "NoPodSecurity" }}In the child cluster, first label the namespaces that kubectl fivespot check names,
+              and then apply install-pod-security.yaml. {{ end }}kubectl fivespot status -A lists the machines, each with its cause and the next step.
             runbook_url: docs/on-call.md#fivespotmachineblocked
         - alert: FiveSpotScheduleUnresolved
           expr: max by (cluster, namespace) (fivespot_unresolved_schedules) > 0

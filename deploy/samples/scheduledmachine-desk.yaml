@@ -5,8 +5,6 @@ kind: ScheduledMachine
 metadata:
   name: gpu-1
   namespace: team-a
-  annotations:
-    5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
   schedule: {daysOfWeek: [mon-sun], hoursOfDay: ["19-6"], timezone: Europe/Zurich}
@@ -14,7 +12,6 @@ spec:
   lendWhileLocked: true
   # With the default of 12h, a brief unlock in the evening would keep the machine out all night.
   returnAfter: 1h
-  hostIsolation: Full
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig

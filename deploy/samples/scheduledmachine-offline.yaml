@@ -4,8 +4,6 @@ kind: ScheduledMachine
 metadata:
   name: ws-offline
   namespace: team-a
-  annotations:
-    5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
   schedule:
@@ -14,7 +12,6 @@ spec:
     timezone: Europe/Zurich
   killIfCommands: ["comm:idea", "comm:fsnotifier", "com.intellij.idea.Main", "/reaper SteamLaunch"]
   afterReclaim: Return
-  hostIsolation: Full
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig

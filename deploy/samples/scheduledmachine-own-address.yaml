@@ -5,13 +5,10 @@ kind: ScheduledMachine
 metadata:
   name: ws-own-address
   namespace: team-a
-  annotations:
-    5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
   schedule: {daysOfWeek: [mon-fri], hoursOfDay: ["19-6"], timezone: Europe/Zurich}
   killIfCommands: ["comm:idea", "comm:fsnotifier", "com.intellij.idea.Main", "/reaper SteamLaunch"]
-  hostIsolation: Full
   hostNetworking: Dedicated
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2

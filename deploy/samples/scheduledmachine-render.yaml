@@ -5,8 +5,6 @@ kind: ScheduledMachine
 metadata:
   name: render-1
   namespace: team-a
-  annotations:
-    5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
   schedule:
@@ -19,7 +17,6 @@ spec:
   nodeTaints:
     - {key: example.org/workload, value: render, effect: NoSchedule}
   nodeDrainTimeout: 30m
-  hostIsolation: Full
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig

@@ -13,8 +13,10 @@ spec:
       - {daysOfWeek: [mon-fri], hoursOfDay: ["19-6"]}
       - {daysOfWeek: [sat-sun], hoursOfDay: ["0-23"]}
     timezone: Europe/Zurich
-  # By default, pods get only idle CPU and disk time, and part of the memory is kept for an owner.
+  # Normal without killIfCommands marks a server. Otherwise the host is assumed to have an owner: it
+  # is isolated, and pods get only idle CPU and disk time.
   hostPriority: Normal
+  # By default, part of the memory is kept from pods.
   memoryReserve: "0%"
   nodeDrainTimeout: 10m
   bootstrapSpec:

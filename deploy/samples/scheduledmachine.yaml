@@ -7,9 +7,6 @@ metadata:
   name: ws-1
   # The namespace of the Cluster.
   namespace: team-a
-  annotations:
-    # Keeps pods off the Node until the agent is armed, even if the agent's DaemonSet is missing.
-    5spot.finos.org/agent-check: strict
 spec:
   clusterName: team-a-child
   schedule:
@@ -28,7 +25,7 @@ spec:
   # schedule is open and no listed program is running.
   afterReclaim: Return
   returnAfter: 12h
-  # Hides home directories and the owner's networks from pods. Requires nft on the host.
+  # The default. Hides home directories and the owner's networks from pods. Requires nft on the host.
   hostIsolation: Full
   gracefulShutdownTimeout: 5m
   nodeDrainTimeout: 10m

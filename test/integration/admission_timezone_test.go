@@ -86,6 +86,7 @@ func (m users) testStoredZones(t *testing.T) {
 	require.ErrorContains(t, patch(m.platform, sm, "schedule: {timezone: null}"), "would move the hours from Europe/Zurich to UTC")
 	require.NoError(t, patch(shared.Admin, sm,
 		"schedule: {timezone: null, cron: null, apiVersion: spotschedules.5spot.finos.org/v1alpha1, kind: TimeBasedSpotSchedule, name: a}"))
+	require.ErrorContains(t, patch(shared.Admin, sm, "schedule: {cron: '* 2 * * *', apiVersion: null, kind: null, name: null}"), needsZone)
 
 	t.Log("a restored machine needs no zone")
 	restored := withoutZone("restored")

@@ -43,7 +43,7 @@ func TestGreen_APIErrorThatPersistsIsReportedOnce(t *testing.T) {
 		"create Machine":         func(text string) error { return apierrors.NewTooManyRequests(text, 1) },
 		"get Machine":            func(text string) error { return apierrors.NewServiceUnavailable(text) },
 	}, func(t *testing.T, d hostFixture, request string, fail func(string) error) {
-		d.add(specClosed).AwaitPhase(v1alpha1.PhaseInactive, time.Minute)
+		d.add(specClosed).awaitCondition("ChildClusterReachable=True/Connected", "")
 		stop := failWith(d.w, request, 0, fail)
 		d.spec(specOpen)
 		d.awaitCondition("Ready=False/Pending", "failed calling webhook")

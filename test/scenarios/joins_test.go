@@ -47,11 +47,16 @@ func addCluster(t *testing.T, w *sim.World, namespace string) {
 	require.NoError(t, w.Management.Create(t.Context(), cluster))
 }
 
+// withoutIsolation lets the machine of another tenant join, whose child cluster is not simulated.
+func withoutIsolation(sm *v1alpha1.ScheduledMachine) {
+	sm.Spec.HostIsolation = v1alpha1.HostIsolationNone
+}
+
 func TestAddress_KeepsTenantsApart(t *testing.T) {
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
 		addCluster(t, w, "team-b")
 		w.Host("ws-1")
-		other := sim.NewScheduledMachine("secret", sim.Address("ws-1"))
+		other := sim.NewScheduledMachine("secret", sim.Address("ws-1"), withoutIsolation)
 		other.Namespace = "team-b"
 		require.NoError(t, w.Management.Create(t.Context(), other))
 		w.Pass(time.Minute)
@@ -69,7 +74,7 @@ func TestAddress_IsNotBlockedByATenantThatWasNeverOnTheHost(t *testing.T) {
 		"a Job that does nothing": `{"address":"ws-1","provisionJob":{"sshCommand":"true"}}`,
 		"changed after the join":  `{"address":"own"}`,
 	}, func(t *testing.T, d hostFixture, _ string, spec string) {
-		other := sim.NewScheduledMachine(d.other("own").Name)
+		other := sim.NewScheduledMachine(d.other("own").Name, withoutIsolation)
 		other.Namespace, other.Spec.InfrastructureSpec.Spec.Raw = "team-b", []byte(spec)
 		addCluster(t, d.w, other.Namespace)
 		require.NoError(t, d.w.Management.Create(t.Context(), other))

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -61,16 +62,15 @@ func TestNoAgent_NoPodsWhileTheControllerIsDown(t *testing.T) {
 
 func TestNoAgent_OptOutsKeepTheMachine(t *testing.T) {
 	each(t, map[string]func(hostFixture){
-		"shell tool":    func(d hostFixture) { d.Edit(withAgentCheck(` "Off" `)) },
-		"empty list":    func(d hostFixture) { d.spec(specNoAgent) },
-		"label":         func(d hostFixture) { d.EditNode(func(n *corev1.Node) { n.Labels[reclaim.LabelAgent] = "never" }) },
-		"own list":      func(d hostFixture) { d.Edit(withAgentCheck("own-list")) },
-		"no annotation": func(d hostFixture) { d.Edit(withAgentCheck("")) },
+		"shell tool": func(d hostFixture) { d.Edit(withAgentCheck(` "Off" `)) },
+		"empty list": func(d hostFixture) { d.spec(specNoAgent) },
+		"label":      func(d hostFixture) { d.EditNode(func(n *corev1.Node) { n.Labels[reclaim.LabelAgent] = "never" }) },
+		"own list":   func(d hostFixture) { d.Edit(withAgentCheck("own-list")) },
 	}, func(t *testing.T, d hostFixture, _ string, optOut func(hostFixture)) {
 		d.w.Add(d.Name, withAgentCheck("current-list"))
 		d.Break(sim.NoAgentImage)
 		d.w.Pass(time.Minute)
-		d.annotateNode(reclaim.AnnotationAgentState, `{"state":"armed","configHash":"another"}`) // an agent of an earlier version, which does not renew
+		d.annotateNode(reclaim.AnnotationAgentState, `{"state":"armed","configHash":"another"}`)
 		d.w.Pass(time.Minute)
 		require.False(t, d.Schedulable())
 		optOut(d)
@@ -90,49 +90,40 @@ func TestNoAgent_OwnListCountsUnlikeAnOutdatedOne(t *testing.T) {
 	})
 }
 
-func TestNoAgent_UpgradeKeepsTheMachineOfTheShellTool(t *testing.T) {
-	withDesk(t, func(t *testing.T, d hostFixture) {
-		d.Break(sim.NoAgentImage)
-		d.w.Lent(d.Name, withAgentCheck("off"))
-		d.annotate(d.Machine(), v1alpha1.AddressAnnotation, "null") // as a released controller has left them
-		d.annotate(d.SM(), v1alpha1.AgentCheckAnnotation, "null")
-		d.w.Always("the pods run", time.Hour, func() bool { return d.Containers() == d.Capacity })
-		require.False(t, d.Schedulable())
-		require.True(t, metrics.MachineOf(&d.SM().Status).Unarmed)
-		require.Contains(t, d.SM().Status.Message, "annotate --overwrite sm ws-1 5spot.finos.org/agent-check=off")
-		d.reclaim()
+func TestNoAgent_ClusterWithoutInstallerGetsNoPods(t *testing.T) {
+	each(t, map[string]string{"by default": "", "with auto": "auto", "with an unknown value": "lax"}, func(t *testing.T, d hostFixture, _ string, check string) {
+		d.w.DeleteInstaller(d.Host)
+		d.w.Add(d.Name, withAgentCheck(check))
+		d.await("the Node exists", func() bool { return !d.nodeGone() })
+		d.awaitCondition("AgentReady=False/Installing", "has no DaemonSet 5spot-reclaim-agent")
+		require.Equal(t, check == "lax", strings.Contains(d.Condition(v1alpha1.ConditionAgentReady).Message, "is ignored"))
+		d.w.Always("the Node has no pods", 5*time.Minute, func() bool { return len(d.Pods()) == 0 })
+		require.Contains(t, d.SM().Status.Message, "install-child.yaml")
+		d.w.Always("the next Nodes have no pods", time.Hour, func() bool { return len(d.Pods()) == 0 })
+		d.Edit(withAgentCheck("off"))
+		d.w.Await("the Node takes pods", 5*time.Minute, d.Schedulable)
 	})
 }
 
-// The shell tool of 1.1.0 reports no state, and its users have neither the DaemonSet nor the annotation.
-func TestNoAgent_ClusterWithoutInstallerRequiresNone(t *testing.T) {
+func TestNoAgent_ShellToolNeedsNoInstaller(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
-		require.NoError(t, d.w.Child.Delete(t.Context(), sim.Installer()))
-		d.Break(sim.NoAgentImage)
-		d.w.Lent(d.Name)
-		d.awaitCondition("AgentReady=False/NoInstaller", "apply install-child.yaml")
-		d.w.Always("the Node takes pods", time.Hour, d.Schedulable)
-
-		require.NoError(t, d.w.Child.Create(t.Context(), sim.Installer()))
-		d.w.Await("the Node is tainted", 61*time.Second, func() bool { return !d.Schedulable() })
-		require.NoError(t, d.w.Child.Delete(t.Context(), sim.Installer()))
-		d.w.Await("the Node takes pods", 61*time.Second, d.Schedulable)
-		d.reclaim()
+		d.w.DeleteInstaller(d.Host)
+		d.add("").await("the Node exists", func() bool { return !d.nodeGone() })
+		d.awaitCondition("AgentReady=False/Installing", "has no DaemonSet")
+		d.annotateNode(reclaim.AnnotationAgentState, `{"state":"armed","configHash":"another","renewedAt":"1","ownList":true}`)
+		d.await("the Node takes pods", d.Schedulable)
+		d.awaitCondition("AgentReady=True/Armed", "own list")
+		require.NotContains(t, d.Condition(v1alpha1.ConditionAgentReady).Message, "DaemonSet")
 	})
 }
 
-func TestNoAgent_ClusterWithoutInstallerStillRequiresOne(t *testing.T) {
-	each(t, map[string]func(hostFixture){
-		"with the strict check":          func(d hostFixture) { d.Edit(withAgentCheck("strict")) },
-		"with lendWhileLocked":           func(d hostFixture) { d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.LendWhileLocked = true }) },
-		"if DaemonSets cannot be listed": func(d hostFixture) { d.forbid("list DaemonSet") },
-		"after an agent has reported":    func(d hostFixture) { d.annotateNode(reclaim.AnnotationAgentState, `{"state":"standby"}`) },
-	}, func(t *testing.T, d hostFixture, _ string, change func(hostFixture)) {
-		require.NoError(t, d.w.Child.Delete(t.Context(), sim.Installer()))
-		d.Break(sim.NoAgentImage)
-		d.w.Lent(d.Name)
-		change(d)
-		d.w.Await("the Node is tainted", 61*time.Second, func() bool { return !d.Schedulable() })
+func TestNoAgent_LostInstallerEndsThePods(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
+		d.w.DeleteInstaller(d.Host)
+		d.w.Await("the Node is gone", 12*time.Minute, d.nodeGone)
+		d.w.Await("it has another Node", time.Hour, func() bool { return !d.nodeGone() })
+		d.awaitCondition("AgentReady=False/Installing", "has no DaemonSet")
+		d.w.Always("it has no pods", time.Hour, func() bool { return len(d.Pods()) == 0 })
 	})
 }
 

@@ -121,7 +121,9 @@ func TestOutage_TrialEndsItIfANewMachineHelps(t *testing.T) {
 		hosts.awaitLent(w)
 		hosts.each((*sim.Host).RevokeCredential)
 		w.Always("no machine is replaced", 30*time.Minute, func() bool { return hosts.count(wasReplaced) == 0 })
-		w.Await("one machine works again", 10*time.Minute, hosts[:1].takePods)
+		w.Await("one machine works again", 10*time.Minute, func() bool {
+			return hosts.count(func(h *sim.Host) bool { return fleet{h}.takePods() }) == 1
+		})
 		require.Equal(t, 1, hosts.count(wasReplaced))
 		w.Await("all hosts run pods", 15*time.Minute, hosts.takePods)
 	})

@@ -127,7 +127,9 @@ func newWorld(t *testing.T, o Options) *World {
 	cluster.SetName(ClusterName)
 	require.NoError(t, w.Management.Create(t.Context(), cluster))
 	require.NoError(t, w.Child.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system"}}))
-	require.NoError(t, w.Child.Create(t.Context(), Installer()))
+	for _, object := range append(PodSecurity(), Installer(), KubeRouter()) {
+		require.NoError(t, w.Child.Create(t.Context(), object))
+	}
 	if o.Faults {
 		w.faults.plan()
 	}

@@ -168,7 +168,7 @@ func hostLacksItsSpec(t *testing.T, i *installation) {
 	i.finds(t)
 
 	kubectl(t, i.Management, fmt.Sprintf(spec, `{"memoryReserve":"8Gi"}`))
-	i.finds(t, `warning isolation: the lent host lacks spec.memoryReserve, because the spec has changed since the join.* \[ws-1\] => kubectl -n team-a edit sm ws-1 .*`)
+	i.finds(t, `warning isolation: the lent host lacks spec.memoryReserve, because the spec or its defaults have changed since the join.* \[ws-1\] => kubectl -n team-a edit sm ws-1 .*`)
 
 	// As 1.2.0 has joined it.
 	kubectl(t, i.Management, "-n team-a annotate machine ws-1 5spot.finos.org/join-spec-", fmt.Sprintf(data, `reserve\u00208Gi\npriority\u0020idle\n`))
@@ -193,17 +193,19 @@ func wakeAddressIsNotBroadcast(t *testing.T, i *installation) {
 	kubectl(t, i.Management, fmt.Sprintf(wake, "192.0.2.255"))
 }
 
-// The kubeconfig has the rights that the controller needs.
+// The controller cannot verify the protection with this kubeconfig either.
 func kubeconfigHasFewRights(t *testing.T, i *installation) {
 	limited, err := i.Child.KubeconfigOf("limited")
 	require.NoError(t, err)
 	i.useKubeconfig(t, limited)
 	kubectl(t, i.Child, "create clusterrole limited --verb=list --resource=nodes,pods,namespaces", "create clusterrolebinding limited --clusterrole=limited --user=limited")
 	put(t, i.ChildAdmin, router("ws-1", waiting("kube-router", "CrashLoopBackOff")))
-	i.finds(t, `warning children: not checked: .*DaemonSets.*`,
+	i.finds(t, `error children: cannot join: Pod Security cannot be verified.* => allow it to get validatingadmissionpolicies .*`,
+		`warning children: not checked: .*DaemonSets.*`,
 		`warning workloads: not checked: .* no permission to list Services, Deployments, .*, Jobs .* => .*SECURITY.md#another-kubeconfig`,
 		`warning namespaces: not checked: the kubeconfig of cluster team-a-child has no permission to read APIServices .* => on the child cluster: kubectl get -A apiservices`,
-		`warning system-pods: kube-router fails .*`)
+		`warning system-pods: kube-router fails .*`,
+		`error firewall: cannot join: .* may not list DaemonSets \[ws-1 ws-2\] => .*5spot.finos.org/kube-router.*`)
 	put(t, i.ChildAdmin, router("ws-1", running))
 	i.useKubeconfig(t, i.Child.Kubeconfig)
 }

@@ -22,6 +22,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/schedule"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
+	"5spot.finos.org/node-reclaim/test/framework/testenv"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
@@ -81,7 +82,9 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	require.NoError(t, err)
 	require.Contains(t, out, "created; joins now")
 	require.Regexp(t, "Warning: cluster child: Pod Security is not enforced.*first label the namespaces.*install-pod-security.yaml --kubeconfig CHILD\n", s.stderr.String())
-	kubectl("apply --server-side -k deploy/admission/pod-security")
+	finds(check.Error, "children error Pod Security is not enforced, so machines with an owner do not join .missing: pod-security-enforced, pod-volumes, service-addresses. first label.*install-pod-security",
+		"firewall error cannot join: hostIsolation Full needs kube-router.*Dedicated")
+	kubectl("apply --server-side -k deploy/admission/pod-security", "apply -f "+file(t, "---\n"+testenv.KubeRouter))
 	sm := s.stored(t, "lab")
 	require.Equal(t, "child", sm.Spec.ClusterName)
 	require.JSONEq(t, `{"version":"v1.34.1+k0s.1"}`, string(sm.Spec.BootstrapSpec.Spec.Raw))

@@ -95,7 +95,7 @@ func (g gitOps) requireTakeover(t *testing.T, manifest *unstructured.Unstructure
 func (g gitOps) keepsChanges(t *testing.T) {
 	g.deleteMachine(t)
 	// For these settings, the manual says to use a commit if they are in Git.
-	g.sh(t, `sed '/agent-check\|returnAfter/d' vendor/5spot/samples/scheduledmachine.yaml | kubectl create -f -`)
+	g.sh(t, `sed '/returnAfter/d' vendor/5spot/samples/scheduledmachine.yaml | kubectl create -f -`)
 	manifest := g.export(t)
 	unstructured.RemoveNestedField(manifest.Object, "spec", "afterReclaim")
 	changeAndSync := func(t *testing.T, command string) *v1alpha1.ScheduledMachine {

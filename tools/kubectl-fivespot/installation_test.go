@@ -49,6 +49,7 @@ func install(t *testing.T, options testenv.Options) *installation {
 	i.setController(t, controllerState{status: rolledOut})
 	kubectl(t, env.Child, "apply --server-side -k deploy/node-agent", "apply --server-side -k deploy/admission/child",
 		"apply --server-side -k deploy/admission/pod-security", "label namespace default pod-security.kubernetes.io/enforce=baseline")
+	kubectl(t, env.Child, "apply --server-side -f "+file(t, "---\n"+testenv.KubeRouter))
 	for _, role := range []string{"", "bootstrap", "control-plane", "infrastructure"} {
 		put(t, env.Admin, provider(role, 1, 1))
 	}
@@ -75,7 +76,6 @@ func healthyInstallation(t *testing.T) *installation {
 // lend creates a ScheduledMachine, and the objects and status that the controller gives a lent one.
 func (i *installation) lend(t *testing.T, name string) {
 	sm := testenv.ScheduledMachine(name, name+".test", "idea")
-	sm.Spec.HostIsolation = v1alpha1.HostIsolationFull
 	sm.Spec.InfrastructureSpec.Spec.Raw = fmt.Appendf(nil, `{"address":"%s.test","sshKeyRef":{"name":"key"}}`, name)
 	require.NoError(t, i.Admin.Create(t.Context(), sm))
 	bootstrap, err := capi.Bootstrap(sm)

@@ -87,7 +87,7 @@ func TestLend_CopiesModelWithoutItsState(t *testing.T) {
 	requireFits(t, out, 3)
 	sm := stored(t, api, "ws-7")
 	require.Empty(t, sm.Labels)
-	require.Equal(t, map[string]string{v1alpha1.AgentCheckAnnotation: v1alpha1.AgentCheckStrict}, sm.Annotations)
+	require.Empty(t, sm.Annotations)
 	require.Equal(t, []string{"idea", "blender"}, sm.Spec.KillIfCommands)
 	require.JSONEq(t, `{"address":"ws-7.test","port":2222,"user":"admin","useSudo":true,"sshKeyRef":{"name":"ws-1-ssh"}}`, string(sm.Spec.InfrastructureSpec.Spec.Raw))
 

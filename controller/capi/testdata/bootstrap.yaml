@@ -13,6 +13,6 @@ spec:
   version: v1.34.1+k0s.0
   args:
     - --labels=team=a
-    - --kubelet-extra-args="$(cat /run/5spot-join/cgroup-flags) --system-reserved=memory=$(cat /run/5spot-join/reserved-memory)"
+    - --kubelet-extra-args="$(cat /run/5spot-join/cgroup-flags) $(cat /run/5spot-join/eviction-flags) --system-reserved=memory=$(cat /run/5spot-join/reserved-memory)"
   postStartCommands:
     - sh /var/lib/5spot-host/start.sh k0s

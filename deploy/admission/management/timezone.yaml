@@ -23,7 +23,10 @@ spec:
     - name: has-an-owner
       expression: size(object.spec.?killIfCommands.orValue([])) > 0 || object.spec.?hostPriority.orValue('') != 'Normal'
   validations:
-    - expression: oldObject != null || '5spot.finos.org/scheduledmachine' in object.metadata.?finalizers.orValue([])
+    # The hours are also new if they replace a reference.
+    - expression: >-
+        oldObject != null ? !has(oldObject.spec.schedule.name) :
+        '5spot.finos.org/scheduledmachine' in object.metadata.?finalizers.orValue([])
       message: >-
         spec.schedule.timezone is required, or the machine would be lent at the wrong hours; give the
         owner's time zone, for example timezone: America/New_York, or timezone: UTC

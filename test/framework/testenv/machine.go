@@ -11,9 +11,7 @@ import (
 // always active.
 func ScheduledMachine(name, address string, killIfCommands ...string) *v1alpha1.ScheduledMachine {
 	return &v1alpha1.ScheduledMachine{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: Namespace, Name: name, Annotations: map[string]string{v1alpha1.AgentCheckAnnotation: v1alpha1.AgentCheckStrict},
-		},
+		ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: name},
 		Spec: v1alpha1.ScheduledMachineSpec{
 			ClusterName: Cluster,
 			Schedule:    v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC"},

@@ -148,6 +148,22 @@ tests:
     alert_rule_test:
       - {alertname: FiveSpotMachineBlocked, eval_time: 20m, exp_alerts: []}
 
+  - name: the alert for missing Pod Security names both steps
+    interval: 1m
+    input_series:
+      - {series: 'fivespot_blocked_machines{reason="NoPodSecurity"}', values: 2x20}
+    alert_rule_test:
+      - alertname: FiveSpotMachineBlocked
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, reason: NoPodSecurity}
+            exp_annotations:
+              summary: "2 machines need a person: NoPodSecurity"
+              description: >-
+                In the child cluster, first label the namespaces that kubectl fivespot check names, and then apply install-pod-security.yaml.
+                kubectl fivespot status -A lists the machines, each with its cause and the next step.
+              runbook_url: docs/on-call.md#fivespotmachineblocked
+
   - name: each other alert fires
     interval: 15s
     input_series:

@@ -103,9 +103,15 @@ func (c *Checker) children(ctx context.Context) []Finding {
 // child checks the installation in a child cluster and, if that answers, what runs there. The later
 // parts have their own timeouts, because they grow with the cluster.
 func (c *Checker) child(ctx context.Context, of child) []Finding {
+	var machines []*machine
+	for i := range c.machines {
+		if childOf(&c.machines[i]) == of {
+			machines = append(machines, &c.machines[i])
+		}
+	}
 	name, lent, answers := c.name(of.namespace, of.name), c.lentNodes(of), false
 	found := about(c.onChild(ctx, of, childTimeout, func(ctx context.Context, api kubernetes.Interface) (found []Finding, err error) {
-		found, err = inspectChild(ctx, api, lent)
+		found, err = inspectChild(ctx, api, machines, lent)
 		answers = err == nil
 		return found, err
 	}), name)
@@ -115,12 +121,6 @@ func (c *Checker) child(ctx context.Context, of child) []Finding {
 	found = append(found, c.onChild(ctx, of, fleetTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
 		return under("workloads", cluster{api: api, child: name}.refused(ctx)), nil
 	})...)
-	var machines []*machine
-	for i := range c.machines {
-		if childOf(&c.machines[i]) == of {
-			machines = append(machines, &c.machines[i])
-		}
-	}
 	return append(found, c.onChild(ctx, of, fleetTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
 		child := cluster{api: api, child: name, lent: lent}
 		return slices.Concat(under("namespaces", child.deletion(ctx)), under("ports", child.ports(ctx, machines)), c.running(ctx, child, machines)), nil
@@ -171,7 +171,7 @@ func (inspect inspection) with(ctx context.Context, kubeconfig []byte) ([]Findin
 	return inspect(ctx, api)
 }
 
-func inspectChild(ctx context.Context, api kubernetes.Interface, lent []string) ([]Finding, error) {
+func inspectChild(ctx context.Context, api kubernetes.Interface, machines []*machine, lent []string) ([]Finding, error) {
 	found, err := kubernetesVersion(ctx, api)
 	if err != nil {
 		return nil, err
@@ -179,14 +179,14 @@ func inspectChild(ctx context.Context, api kubernetes.Interface, lent []string) 
 	installer, err := api.AppsV1().DaemonSets(reclaim.Namespace).Get(ctx, "5spot-reclaim-agent", metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return slices.Concat(found, warning("the agent is not installed", installChild), podSecurity(ctx, api)), nil
+		return slices.Concat(found, missingInstaller(machines), podSecurity(ctx, api, machines)), nil
 	case apierrors.IsForbidden(err):
-		return warning("not checked: the kubeconfig has no permission to read DaemonSets",
-			forChild+"kubectl -n 5spot-system get daemonsets"+childKubeconfig), nil
+		return append(warning("not checked: the kubeconfig has no permission to read DaemonSets",
+			forChild+"kubectl -n 5spot-system get daemonsets"+childKubeconfig), podSecurity(ctx, api, machines)...), nil
 	case err != nil:
 		return nil, err
 	}
 	found[0].Message += fmt.Sprintf(", agent %.63s", versionOf(installer.Labels))
-	return slices.Concat(found, policies(ctx, api, "child", installChild), podSecurity(ctx, api),
+	return slices.Concat(found, policies(ctx, api, "child", installChild), podSecurity(ctx, api, machines),
 		webhooks(ctx, api, installer.Spec.Template.Labels, lent)), nil
 }

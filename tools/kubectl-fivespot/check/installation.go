@@ -145,11 +145,21 @@ func setting(d *appsv1.Deployment, flag string) string {
 
 // policies checks that a cluster enforces the admission policies of its role.
 func policies(ctx context.Context, api kubernetes.Interface, role, install string) []Finding {
+	switch missing, err := missingPolicies(ctx, api, role); {
+	case err != nil:
+		return unreadable("admission policies", err)
+	case len(missing) > 0:
+		return warning("admission policies not enforced: "+strings.Join(missing, ", "), install)
+	}
+	return ok("admission policies enforced")
+}
+
+// missingPolicies returns the denying policies of a role that a cluster does not enforce.
+func missingPolicies(ctx context.Context, api kubernetes.Interface, role string) (missing []string, _ error) {
 	wanted, err := manifests[admissionv1.ValidatingAdmissionPolicyBinding]("admission/" + role + "/*.yaml")
 	if err != nil {
-		return unreadable("the plugin's manifests", err)
+		return nil, err
 	}
-	var missing []string
 	for _, want := range wanted {
 		if !slices.Contains(want.Spec.ValidationActions, admissionv1.Deny) {
 			continue
@@ -159,16 +169,13 @@ func policies(ctx context.Context, api kubernetes.Interface, role, install strin
 			_, err = api.AdmissionregistrationV1().ValidatingAdmissionPolicies().Get(ctx, want.Spec.PolicyName, metav1.GetOptions{})
 		}
 		if client.IgnoreNotFound(err) != nil {
-			return unreadable("admission policies", err)
+			return nil, err
 		}
 		if apierrors.IsNotFound(err) || !slices.Contains(binding.Spec.ValidationActions, admissionv1.Deny) {
 			missing = append(missing, strings.TrimSuffix(want.Name, ".5spot.finos.org"))
 		}
 	}
-	if len(missing) > 0 {
-		return warning("admission policies not enforced: "+strings.Join(missing, ", "), install)
-	}
-	return ok("admission policies enforced")
+	return missing, nil
 }
 
 // manifests decodes every document of the embedded files that match a pattern.

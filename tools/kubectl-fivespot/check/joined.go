@@ -40,10 +40,10 @@ func (c *Checker) joined(ctx context.Context, sm *machine, m *unstructured.Unstr
 		return nil
 	}
 	lacking, err := c.lacking(ctx, sm, m)
-	if err != nil && !knowsIsolation && sm.Spec.HostIsolation.HidesFiles() {
+	if err != nil && !knowsIsolation && sm.Spec.Isolation().HidesFiles() {
 		lacking = []string{"spec.hostIsolation"}
 	}
-	cause := "the spec has changed since the join"
+	cause := "the spec or its defaults have changed since the join"
 	if !knowsIsolation {
 		cause = "the host joined under an older controller; upgrade the controller"
 	}
@@ -73,7 +73,7 @@ func (c *Checker) lacking(ctx context.Context, sm *machine, m *unstructured.Unst
 		field   string
 		applies bool
 	}{
-		{"spec.hostIsolation", !sm.Spec.HostIsolation.HidesFiles() || slices.Contains([]string{want["isolation"], string(v1alpha1.HostIsolationFull)}, got["isolation"])},
+		{"spec.hostIsolation", !sm.Spec.Isolation().HidesFiles() || slices.Contains([]string{want["isolation"], string(v1alpha1.HostIsolationFull)}, got["isolation"])},
 		{"spec.hostNetworking", want["mac"] == "" || got["mac"] != ""},
 		{"spec.hostPriority", slices.Contains([]string{"", got["priority"]}, want["priority"])},
 		{"spec.memoryReserve", slices.Contains([]string{"", got["reserve"]}, want["reserve"])},

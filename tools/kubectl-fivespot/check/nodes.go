@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -57,7 +56,7 @@ func (c *Checker) running(ctx context.Context, child cluster, machines []*machin
 	if err != nil {
 		return under("system-pods", child.unchecked("Nodes", err))
 	}
-	found := append(child.lostInstaller(ctx, machines), under("dns", child.dns(ctx, nodes, machines, c.Now))...)
+	found := append(under("firewall", c.podNetwork(ctx, child, machines)), under("dns", child.dns(ctx, nodes, machines, c.Now))...)
 	found = append(found, under("node-ips", c.sharedAddresses(child, nodes, machines))...)
 	return append(found, each(machines, func(sm **machine) []Finding {
 		return about(child.podsOf(ctx, *sm, nodes, c.Now), c.name((*sm).Namespace, (*sm).Name))
@@ -81,16 +80,10 @@ func (c cluster) podsOf(ctx context.Context, sm *machine, nodes map[string]node,
 		return under("system-pods", c.unchecked("Pods", err))
 	}
 	found := under("system-pods", c.systemPods(pods.Items, now))
-	if needsFirewall(sm) {
+	if k0smotron.FiltersPods(sm) {
 		found = append(found, under("firewall", c.firewall(sm, n, pods.Items))...)
 	}
 	return found
-}
-
-// needsFirewall reports whether our rules keep pods from the owner's networks. With a network namespace
-// of its own, the cluster cannot reach them, whatever its network plugin is.
-func needsFirewall(sm *machine) bool {
-	return sm.Spec.HostIsolation == v1alpha1.HostIsolationFull && k0smotron.GetsJoinCheck(sm) && !k0smotron.HasOwnNetwork(sm)
 }
 
 func (c cluster) systemPods(pods []corev1.Pod, now time.Time) (found []Finding) {

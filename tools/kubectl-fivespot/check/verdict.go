@@ -62,6 +62,8 @@ func agentState(sm *machine) []Finding {
 	agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
 	required, _ := sm.AgentCheck()
 	switch {
+	case !sm.Spec.HasOwner():
+		return ok("none needed on a server")
 	case len(sm.Spec.KillIfCommands) == 0:
 		return warning("no program is configured to reclaim the machine",
 			"set spec.killIfCommands if someone works at this host; for a server, see docs/start/scheduledmachine.md#lend-a-server")
@@ -75,8 +77,6 @@ func agentState(sm *machine) []Finding {
 		return ok("armed")
 	case agent.Status == metav1.ConditionUnknown:
 		return warning("the agent has no current report: "+agent.Reason, explained(agent.Reason))
-	case agent.Reason == v1alpha1.ReasonNoInstaller:
-		return warning("pods run without an agent, because the child cluster lacks the agent's DaemonSet", explained(agent.Reason))
 	}
 	return warning("the agent is not watching for programs yet: "+agent.Reason, explained(agent.Reason))
 }

@@ -13,7 +13,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
@@ -82,7 +81,6 @@ func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namesp
 	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, origin: host.Origin}
 	machine.Object["spec"] = m.DeepCopy().Object["spec"]
 	machine.remove(openUntil, "wakeOnLAN", "infrastructureSpec.spec.providerID")
-	machine.SetAnnotations(map[string]string{v1alpha1.AgentCheckAnnotation: v1alpha1.AgentCheckStrict})
 	if len(host.Labels) > 0 {
 		machine.SetLabels(host.Labels)
 	}

@@ -3,8 +3,6 @@ items:
 - apiVersion: 5spot.finos.org/v1alpha1
   kind: ScheduledMachine
   metadata:
-    annotations:
-      5spot.finos.org/agent-check: strict
     name: ws-1
     namespace: team-a
   spec:

@@ -1,0 +1,130 @@
+// Package protection decides whether the owner of a machine would be protected during a loan. A
+// machine whose protection cannot hold does not join. Servers have no owner, so no rule applies to them.
+package protection
+
+import (
+	"cmp"
+	"errors"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
+)
+
+// Gap is a protection that does not hold, or could not be verified.
+type Gap struct {
+	// Reason is that of the condition Ready. It is empty if a read has failed and may succeed later,
+	// which needs no person.
+	Reason string
+	// Cause is what is missing, and Remedy what an operator can do. They have no text from the child
+	// cluster.
+	Cause, Remedy string
+}
+
+// Child is what was read from a child cluster.
+type Child struct {
+	// PolicyErr is nil if all Policies are enforced. It wraps ErrNotEnforced if one is not.
+	PolicyErr error
+	// Router is valid if RouterErr is nil.
+	Router    k0smotron.Router
+	RouterErr error
+}
+
+// ErrNotEnforced means that a policy or its binding does not exist, or that the binding does not deny.
+var ErrNotEnforced = errors.New("not enforced")
+
+// Unread returns a Child of which nothing is known.
+func Unread(cause error) Child { return Child{PolicyErr: cause, RouterErr: cause} }
+
+// DependsOnChild reports whether a machine needs Pod Security in its child cluster. Otherwise Check does
+// not use its Child.
+func DependsOnChild(sm *v1alpha1.ScheduledMachine) bool {
+	return isolates(sm) && k0smotron.GetsJoinCheck(sm)
+}
+
+func isolates(sm *v1alpha1.ScheduledMachine) bool {
+	return sm.Spec.HasOwner() && sm.Spec.Isolation() != v1alpha1.HostIsolationNone
+}
+
+// Check returns why a machine may not join, or nil. A gap that needs a person comes first.
+func Check(sm *v1alpha1.ScheduledMachine, child Child) *Gap {
+	if !DependsOnChild(sm) {
+		return Provider(sm)
+	}
+	policies, network := podSecurity(child.PolicyErr), Network(sm, child.Router, child.RouterErr)
+	if policies != nil && policies.Reason != "" {
+		return policies
+	}
+	return cmp.Or(network, policies)
+}
+
+// Provider returns a gap if the host scripts, which provide the isolation, do not run on the host.
+func Provider(sm *v1alpha1.ScheduledMachine) *Gap {
+	if !isolates(sm) || k0smotron.GetsJoinCheck(sm) {
+		return nil
+	}
+	return &Gap{
+		Reason: v1alpha1.ReasonNoIsolation,
+		Cause:  "a host with a pool, a provisionJob, Windows or another provider cannot be isolated",
+		Remedy: "set spec.hostIsolation to None, and protect the owner yourself",
+	}
+}
+
+// Network returns a gap if the pods' firewall would filter nothing. err is that of reading router.
+func Network(sm *v1alpha1.ScheduledMachine, router k0smotron.Router, err error) *Gap {
+	if !sm.Spec.HasOwner() || !k0smotron.FiltersPods(sm) {
+		return nil
+	}
+	const waysOut = "set spec.hostNetworking to Dedicated, or spec.hostIsolation to Files, which leaves the owner's networks open to pods"
+	const declare = "set the annotation " + v1alpha1.KubeRouterAnnotation + " to ipv4, ipv6 or dual-stack"
+	switch {
+	case router == k0smotron.RouterRunsNetwork, router == k0smotron.RouterNotSeen && k0smotron.DeclaresRouter(sm):
+		return nil
+	case apierrors.IsForbidden(err):
+		return &Gap{
+			Reason: v1alpha1.ReasonNoIsolation,
+			Cause:  "hostIsolation Full needs kube-router, and the child cluster's kubeconfig may not list DaemonSets",
+			Remedy: "if the cluster runs kube-router, grant that permission or " + declare + "; otherwise " + waysOut,
+		}
+	case err != nil:
+		return unverified(err)
+	}
+	gap := &Gap{Reason: v1alpha1.ReasonNoIsolation, Cause: "hostIsolation Full needs kube-router as the child cluster's network plugin", Remedy: waysOut}
+	if router == k0smotron.RouterNotSeen {
+		gap.Remedy += "; if kube-router runs outside kube-system, " + declare
+	}
+	return gap
+}
+
+func podSecurity(err error) *Gap {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, ErrNotEnforced):
+		return &Gap{
+			Reason: v1alpha1.ReasonNoPodSecurity,
+			Cause:  "the child cluster lacks Pod Security, because " + err.Error(),
+			Remedy: "first label the namespaces that `kubectl fivespot check` names, for example with " +
+				"`kubectl label namespace NAME pod-security.kubernetes.io/enforce=baseline --kubeconfig CHILD`; " +
+				"then run `kubectl apply --server-side -f install-child.yaml -f install-pod-security.yaml --kubeconfig CHILD`",
+		}
+	case apierrors.IsForbidden(err):
+		return ForbiddenPolicies()
+	}
+	return unverified(err)
+}
+
+// ForbiddenPolicies returns the gap of a kubeconfig that may not read the policies.
+func ForbiddenPolicies() *Gap {
+	return &Gap{
+		Reason: v1alpha1.ReasonPoliciesForbidden,
+		Cause:  "Pod Security cannot be verified, because the child cluster's kubeconfig may not read admission policies",
+		Remedy: "allow it to get validatingadmissionpolicies and validatingadmissionpolicybindings; see SECURITY.md#another-kubeconfig",
+	}
+}
+
+func unverified(err error) *Gap {
+	return &Gap{Cause: childcluster.Explain(err).Error()}
+}
