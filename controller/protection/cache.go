@@ -2,6 +2,7 @@ package protection
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"sync"
 	"time"
@@ -15,9 +16,15 @@ const (
 	// waitLimit is how long after its start a read is waited for. The callers are the workers that also
 	// end loans, so a child cluster that does not answer must not occupy them.
 	waitLimit = 250 * time.Millisecond
-	// ageLimit is the age up to which a result is used while the next read takes longer than waitLimit.
-	ageLimit = 30 * time.Second
+	// currentLimit is the age up to which a result is current while the next read takes longer than
+	// waitLimit.
+	currentLimit = 15 * time.Second
+	// ageLimit is the age up to which a result is kept. It is longer than the intervals at which a waiting
+	// machine is reconciled, so that a slow link does not change its status each time.
+	ageLimit = 10 * time.Minute
 )
+
+var errReading = errors.New("the child cluster has not answered yet")
 
 // Cache reads each child cluster once for all its machines, and only while one of them wants to join.
 // The zero value is ready for use.
@@ -35,8 +42,9 @@ type entry struct {
 	startedAt time.Time
 }
 
-// Get returns what a child cluster provides. known is false while a slow read has no result yet.
-func (c *Cache) Get(ctx context.Context, key childcluster.ClusterKey, connection *childcluster.Connection) (_ Child, known bool) {
+// Get returns the last result of a child cluster. current is false while a slow read is under way, and
+// that result is too old to let a host join.
+func (c *Cache) Get(ctx context.Context, key childcluster.ClusterKey, connection *childcluster.Connection) (_ Child, current bool) {
 	e := c.refresh(ctx, key, connection)
 	if e.reading != nil {
 		select {
@@ -45,7 +53,10 @@ func (c *Cache) Get(ctx context.Context, key childcluster.ClusterKey, connection
 		}
 		e = c.refresh(ctx, key, connection)
 	}
-	return e.child, time.Since(e.readAt) < ageLimit
+	if time.Since(e.readAt) >= ageLimit {
+		return Unread(errReading), false
+	}
+	return e.child, time.Since(e.readAt) < currentLimit
 }
 
 // refresh starts a read if one is due, and returns a copy of the cluster's entry.

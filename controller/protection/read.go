@@ -23,7 +23,7 @@ type Policy struct{ Name, Binding string }
 func Policies() []Policy {
 	return []Policy{
 		{"pod-security.5spot.finos.org", "pod-security-enforced.5spot.finos.org"},
-		{"pod-volumes.5spot.finos.org", "pod-volumes.5spot.finos.org"},
+		{"pod-addresses.5spot.finos.org", "pod-addresses.5spot.finos.org"},
 		{"service-addresses.5spot.finos.org", "service-addresses.5spot.finos.org"},
 	}
 }

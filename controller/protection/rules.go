@@ -80,16 +80,16 @@ func Network(sm *v1alpha1.ScheduledMachine, router k0smotron.Router, err error) 
 	const waysOut = "set spec.hostNetworking to Dedicated, or spec.hostIsolation to Files, which leaves the owner's networks open to pods"
 	const declare = "set the annotation " + v1alpha1.KubeRouterAnnotation + " to ipv4, ipv6 or dual-stack"
 	switch {
+	case err != nil && !apierrors.IsForbidden(err):
+		return unverified(err) // the DaemonSets overrule the annotation
 	case router == k0smotron.RouterRunsNetwork, router == k0smotron.RouterNotSeen && k0smotron.DeclaresRouter(sm):
 		return nil
-	case apierrors.IsForbidden(err):
+	case err != nil:
 		return &Gap{
 			Reason: v1alpha1.ReasonNoIsolation,
 			Cause:  "hostIsolation Full needs kube-router, and the child cluster's kubeconfig may not list DaemonSets",
 			Remedy: "if the cluster runs kube-router, grant that permission or " + declare + "; otherwise " + waysOut,
 		}
-	case err != nil:
-		return unverified(err)
 	}
 	gap := &Gap{Reason: v1alpha1.ReasonNoIsolation, Cause: "hostIsolation Full needs kube-router as the child cluster's network plugin", Remedy: waysOut}
 	if router == k0smotron.RouterNotSeen {
@@ -126,5 +126,8 @@ func ForbiddenPolicies() *Gap {
 }
 
 func unverified(err error) *Gap {
-	return &Gap{Cause: childcluster.Explain(err).Error()}
+	if !errors.Is(err, errReading) {
+		err = childcluster.Explain(err)
+	}
+	return &Gap{Cause: err.Error()}
 }

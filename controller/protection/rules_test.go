@@ -71,6 +71,7 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 		"DaemonSets may not be read":           {"", "", Child{RouterErr: forbidden}, v1alpha1.ReasonNoIsolation},
 		"they may not be read, but it is said": {"", "ipv4", Child{RouterErr: forbidden}, joins},
 		"DaemonSets cannot be read":            {"", "", Child{RouterErr: failed}, waits},
+		"they cannot be read, but it is said":  {"", "ipv4", Child{RouterErr: failed}, waits},
 		"a pool":                               {pool, "", complete, v1alpha1.ReasonNoIsolation},
 		"a pool with Mounts":                   {"hostIsolation: Mounts, " + pool, "", complete, v1alpha1.ReasonNoIsolation},
 		"a pool with None":                     {"hostIsolation: None, " + pool, "", Unread(failed), joins},

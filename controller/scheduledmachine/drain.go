@@ -96,8 +96,7 @@ func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wa
 // clean-up of the host would end them too, but it may wait for days, for example for SSH. An error
 // of the child cluster does not delay the deletion of the Machine.
 func (r *Reconciler) enforceDrain(ctx context.Context, s *scope) (wait, error) {
-	shutdown := s.sm.Status.Shutdown
-	begun := shutdown != nil && shutdown.MachineUID == s.machine.GetUID() && shutdown.DrainStartedAt != nil
+	begun := s.isLeaving() && s.sm.Status.Shutdown.DrainStartedAt != nil
 	if !begun || s.node == nil || s.paused() || s.clusterDeleted() || !s.reached(s.drainEnd()) {
 		return wait{}, nil
 	}

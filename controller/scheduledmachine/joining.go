@@ -51,7 +51,7 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope) (wait, erro
 	if reason, refused := k0smotron.JoinRefusal(s.joinFailure()); refused {
 		result.reason, result.message, result.explained = v1alpha1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, reason), !reason.NeedsPerson()
 	}
-	if s.unprotected != nil {
+	if s.unprotected != nil || s.rereading {
 		return result, nil // this Machine may also lack the isolation of the spec
 	}
 	return result, r.retryJoin(ctx, s, s.infrastructure)

@@ -42,7 +42,7 @@ func (s *scope) joinBan() ban {
 	case s.machine == nil && s.fault != nil:
 		return ban{message: s.fault.Error()}
 	case s.unprotected != nil:
-		return protectionBan(s.unprotected)
+		return s.protectionBan()
 	case s.machine == nil && replacement.reason == v1alpha1.ReasonBackingOff:
 		return ban{message: replacement.message}
 	}
@@ -72,21 +72,22 @@ func awaitPermission(_ context.Context, s *scope) (wait, error) {
 }
 
 // joinWithdrawn reports whether a ban removes the Machine. Waiting would stop nothing, because k0smotron
-// retries a join by itself.
+// retries a join by itself. The removal continues if the host joins in the meantime.
 func (s *scope) joinWithdrawn() bool {
-	if s.machine == nil || !s.isWithdrawable() {
+	if s.machine == nil {
+		return false
+	}
+	if !s.isLeaving() && isSetUp(s.machine) {
 		return false
 	}
 	b := s.joinBan()
 	return b.message != "" && !b.keepsMachine
 }
 
-// isWithdrawable reports whether a ban applies to the Machine, which must exist. A removal continues if
-// the host joins in the meantime.
-func (s *scope) isWithdrawable() bool {
+// isLeaving reports whether there is a Machine whose shutdown has begun.
+func (s *scope) isLeaving() bool {
 	shutdown := s.sm.Status.Shutdown
-	leaves := shutdown != nil && shutdown.MachineUID == s.machine.GetUID()
-	return leaves || !isSetUp(s.machine)
+	return s.machine != nil && shutdown != nil && shutdown.MachineUID == s.machine.GetUID()
 }
 
 // wantsHost reports whether the machine would be lent if its host were on.

@@ -20,29 +20,38 @@ const (
 // readProtection sets unprotected for a machine that wants to join. A machine that is lent or no longer
 // due does not depend on it.
 func (r *Reconciler) readProtection(ctx context.Context, s *scope) (wait, error) {
-	hasJoined := s.machine != nil && !s.isWithdrawable()
-	if hasJoined || !s.facts().due() {
+	if s.isRunningLoan() || !s.facts().due() {
 		return wait{}, nil
 	}
 	if s.child == nil || !protection.DependsOnChild(s.sm) {
 		s.unprotected = protection.Check(s.sm, protection.Unread(s.childErr))
 		return wait{}, nil // the connection and the spec are watched
 	}
-	child, known := r.protections.Get(ctx, childcluster.Key(s.sm), s.child)
-	if !known {
-		s.unprotected = &protection.Gap{Cause: "the child cluster has not answered yet"}
+	child, current := r.protections.Get(ctx, childcluster.Key(s.sm), s.child)
+	s.unprotected, s.rereading = protection.Check(s.sm, child), !current
+	switch {
+	case s.rereading:
 		return wait{until: s.after(slowReadInterval)}, nil
+	case s.unprotected != nil:
+		return wait{until: s.after(protectionInterval)}, nil
 	}
-	if s.unprotected = protection.Check(s.sm, child); s.unprotected == nil {
-		return wait{}, nil
-	}
-	return wait{until: s.after(protectionInterval)}, nil
+	return wait{}, nil
 }
 
-// protectionBan returns the ban for a gap. A failed read proves nothing, so it removes no Machine.
-func protectionBan(gap *protection.Gap) ban {
+// isRunningLoan reports whether the host has joined, and not in spite of a removal that had begun.
+func (s *scope) isRunningLoan() bool {
+	if s.machine == nil || !isSetUp(s.machine) {
+		return false
+	}
+	return !s.isLeaving() || setUpAt(s.machine).Before(s.sm.Status.Shutdown.StartedAt.Time)
+}
+
+// protectionBan returns the ban for unprotected. A failed read proves nothing, so it neither begins nor
+// ends the removal of a Machine.
+func (s *scope) protectionBan() ban {
+	gap := s.unprotected
 	if gap.Reason == "" {
-		return ban{message: "Waiting to verify that the child cluster protects the owner: " + gap.Cause, keepsMachine: true, unverified: true}
+		return ban{message: "Waiting to verify that the child cluster protects the owner: " + gap.Cause, keepsMachine: !s.isLeaving(), unverified: true}
 	}
 	return ban{fault: gap.Reason, message: "The owner would not be protected: " + gap.Cause + ". To lend the machine, " + gap.Remedy +
 		". See docs/on-call.md#" + strings.ToLower(gap.Reason)}

@@ -56,9 +56,7 @@ func (r *Reconciler) storedDespite(ctx context.Context, s *scope, err error) boo
 
 // replacing reports whether the Machine is being removed because it is broken.
 func (s *scope) replacing() bool {
-	shutdown := s.sm.Status.Shutdown
-	return s.machine != nil && shutdown != nil && shutdown.MachineUID == s.machine.GetUID() &&
-		s.condition(v1alpha1.ConditionReplacement).reason == v1alpha1.ReasonRemoving
+	return s.isLeaving() && s.condition(v1alpha1.ConditionReplacement).reason == v1alpha1.ReasonRemoving
 }
 
 // updateReplacement sets the reason of the condition Replacement, or removes the condition. Its

@@ -34,6 +34,8 @@ type scope struct {
 	childErr error
 	// unprotected is why the owner would not be protected if the machine joined now.
 	unprotected *protection.Gap
+	// rereading reports whether unprotected is from an old result, which must not let a host join.
+	rereading bool
 	// nodeGone reports whether the Node had registered and no longer exists.
 	node     *childcluster.Node
 	nodeGone bool

@@ -73,6 +73,9 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 	if queued := r.takeTurn(s); queued.message != "" {
 		return queued, nil
 	}
+	if s.rereading {
+		return wait{message: creatingMessage, inJoinQueue: true}, nil // readProtection requeues
+	}
 	return r.createObjects(ctx, s)
 }
 

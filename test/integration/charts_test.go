@@ -131,7 +131,7 @@ func (c chart) testEnabled(t *testing.T) {
 
 func (c chart) testPodSecurity(t *testing.T) {
 	want := c.template(t)
-	for _, file := range []string{"binding.yaml", "pod-volumes.yaml", "service-addresses.yaml"} {
+	for _, file := range []string{"binding.yaml", "pod-addresses.yaml", "service-addresses.yaml"} {
 		maps.Copy(want, objects(t, string(readFile(t, "../../deploy/admission/pod-security", file))))
 	}
 	require.Equal(t, want, c.template(t, "--set=enforcePodSecurity=true"))

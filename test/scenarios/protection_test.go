@@ -187,10 +187,57 @@ func TestProtection_FailedReadDelaysNewMachinesAndRemovesNone(t *testing.T) {
 	})
 }
 
-func TestProtection_SlowLinkIsNoFault(t *testing.T) {
-	withDesk(t, func(_ *testing.T, d hostFixture) {
+func TestProtection_SlowLinkChangesNoStatus(t *testing.T) {
+	each(t, map[string]time.Duration{"300 ms": 300 * time.Millisecond, "8 s": 8 * time.Second}, func(t *testing.T, d hostFixture, _ string, delay time.Duration) {
+		d.answer(getBinding, sim.Answer{Delay: delay})
+		d.PowerOff()
+		d.add("").awaitCondition("Ready=False/Pending", "does not answer over SSH")
+		d.w.Pass(time.Minute)
+		version := d.SM().ResourceVersion
+		d.w.Pass(time.Hour)
+		require.Equal(t, version, d.SM().ResourceVersion)
+		d.PowerOn()
+		d.AwaitLent(2 * time.Minute)
+	})
+}
+
+func TestProtection_OldResultCreatesNoMachine(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
 		d.answer(getBinding, sim.Answer{Delay: 8 * time.Second})
-		d.add("").AwaitLent(time.Minute)
+		d.without(sim.PodSecurity()...)
+		d.w.Pass(time.Minute)
+		d.other("ws-2").add("").staysOut()
+	})
+}
+
+func TestProtection_LoanGoesOnIfItsScheduleReopens(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
+		d.without(sim.PodSecurity()...)
+		d.spec(specClosed)
+		d.awaitCondition("ShuttingDown=True/GracePeriod", "")
+		d.spec(specOpen)
+		d.AwaitLent(time.Second)
+		d.staysIn()
+	})
+}
+
+func TestProtection_RemovalContinuesIfTheHostJoinsMeanwhile(t *testing.T) {
+	failed := sim.Answer{Refuse: apierrors.NewInternalError(errors.New("etcd is down"))}
+	each(t, map[string]func(hostFixture){
+		"after a failed read": func(d hostFixture) { d.answer(getBinding, failed) },
+		"after a restart":     func(d hostFixture) { d.w.KillLeader() },
+	}, func(_ *testing.T, d hostFixture, _ string, disturb func(hostFixture)) {
+		d.addRefusing("")
+		allowDeletion := d.answer("delete Machine", failed)
+		d.without(sim.PodSecurity()...)
+		d.w.Pass(45 * time.Second)
+		d.Close(sim.Program)
+		d.w.Await("the host has joined", 30*time.Minute, func() bool { return !d.nodeGone() })
+		d.w.Pass(20 * time.Second)
+		disturb(d)
+		d.w.Pass(time.Minute)
+		allowDeletion()
+		d.w.Await("the host is clean", 12*time.Minute, d.Clean)
 	})
 }
 
