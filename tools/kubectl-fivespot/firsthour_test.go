@@ -82,7 +82,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	require.NoError(t, err)
 	require.Contains(t, out, "created; joins now")
 	require.Regexp(t, "Warning: cluster child: Pod Security is not enforced.*first label the namespaces.*install-pod-security.yaml --kubeconfig CHILD\n", s.stderr.String())
-	finds(check.Error, "children error Pod Security is not enforced, so machines with an owner do not join .missing: pod-security-enforced, pod-volumes, service-addresses. first label.*install-pod-security",
+	finds(check.Error, "children error Pod Security is not enforced, so machines with an owner do not join .missing: pod-security-enforced, pod-addresses, service-addresses. first label.*install-pod-security",
 		"firewall error cannot join: hostIsolation Full needs kube-router.*Dedicated")
 	kubectl("apply --server-side -k deploy/admission/pod-security", "apply -f "+file(t, "---\n"+testenv.KubeRouter))
 	sm := s.stored(t, "lab")

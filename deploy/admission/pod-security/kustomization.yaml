@@ -4,5 +4,5 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - binding.yaml
-  - pod-volumes.yaml
+  - pod-addresses.yaml
   - service-addresses.yaml

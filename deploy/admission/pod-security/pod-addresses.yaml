@@ -2,11 +2,14 @@
 # types such as nfs and iscsi, which the kubelet mounts over the host's own network: a pod could
 # reach the owner's VPN and 127.0.0.1 with them. PersistentVolumes of all types keep working.
 #
+# The kubelet also sends probes and lifecycle hooks from the host's network. The level baseline
+# forbids their field host only from Kubernetes 1.34.
+#
 # tools/kubectl-fivespot/check/refusals.go has the same rule.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: pod-volumes.5spot.finos.org
+  name: pod-addresses.5spot.finos.org
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -27,7 +30,18 @@ spec:
         object.spec.?volumes.orValue([]).filter(v, !(
         has(v.configMap) || has(v.csi) || has(v.downwardAPI) || has(v.emptyDir) || has(v.ephemeral) ||
         has(dyn(v).image) || has(v.persistentVolumeClaim) || has(v.projected) || has(v.secret))).map(v, v.name)
+    - name: namesAHost
+      expression: >-
+        (object.spec.containers + object.spec.?initContainers.orValue([])).exists(c, [
+        c.?livenessProbe.httpGet.host, c.?livenessProbe.tcpSocket.host, c.?readinessProbe.httpGet.host,
+        c.?readinessProbe.tcpSocket.host, c.?startupProbe.httpGet.host, c.?startupProbe.tcpSocket.host,
+        c.?lifecycle.postStart.httpGet.host, c.?lifecycle.preStop.httpGet.host].exists(host, host.hasValue()))
   validations:
+    - expression: "!variables.namesAHost"
+      reason: Forbidden
+      message: >-
+        a workstation would send a probe or a lifecycle hook over its owner's networks; remove the
+        field host, so that it goes to the pod
     - expression: size(variables.refused) == 0
       reason: Forbidden
       messageExpression: >-
@@ -38,7 +52,7 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: pod-volumes.5spot.finos.org
+  name: pod-addresses.5spot.finos.org
 spec:
-  policyName: pod-volumes.5spot.finos.org
+  policyName: pod-addresses.5spot.finos.org
   validationActions: ["Deny"]

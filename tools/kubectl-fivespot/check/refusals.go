@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -24,6 +25,7 @@ const (
 	refusesPods        refusal = "all new pods"
 	refusesHostPath    refusal = "new pods with hostPath volumes"
 	refusesVolumes     refusal = "new pods with volumes such as nfs or iscsi"
+	refusesProbeHosts  refusal = "new pods whose probes or lifecycle hooks name a host"
 	refusesNodePorts   refusal = "new Services with node ports"
 	refusesExternalIPs refusal = "new Services with externalIPs"
 )
@@ -66,6 +68,9 @@ func (a access) ofPod(spec *corev1.PodSpec) (found []refusal) {
 	if !a.hasLevel {
 		found = append(found, refusesPods)
 	}
+	if slices.ContainsFunc(slices.Concat(spec.InitContainers, spec.Containers), namesAHost) {
+		found = append(found, refusesProbeHosts)
+	}
 	switch {
 	case a.hasLevel && slices.ContainsFunc(spec.Volumes, isHostPath):
 		return append(found, refusesHostPath)
@@ -73,6 +78,17 @@ func (a access) ofPod(spec *corev1.PodSpec) (found []refusal) {
 		return append(found, refusesVolumes)
 	}
 	return found
+}
+
+// namesAHost reports whether the kubelet would send a probe or a hook to another address than the pod's.
+func namesAHost(c corev1.Container) bool {
+	isRemote := func(get *corev1.HTTPGetAction) bool { return get != nil && get.Host != "" }
+	lifecycle := cmp.Or(c.Lifecycle, &corev1.Lifecycle{})
+	return slices.ContainsFunc([]*corev1.Probe{c.LivenessProbe, c.ReadinessProbe, c.StartupProbe}, func(p *corev1.Probe) bool {
+		return p != nil && (isRemote(p.HTTPGet) || cmp.Or(p.TCPSocket, &corev1.TCPSocketAction{}).Host != "")
+	}) || slices.ContainsFunc([]*corev1.LifecycleHandler{lifecycle.PostStart, lifecycle.PreStop}, func(h *corev1.LifecycleHandler) bool {
+		return h != nil && isRemote(h.HTTPGet)
+	})
 }
 
 func isHostPath(v corev1.Volume) bool { return v.HostPath != nil }

@@ -166,9 +166,10 @@ func (c cluster) allow(namespace string, t *tenant, r refusal) string {
 		exempt = label(baseline + " " + hostAccess)
 	}
 	return map[refusal]string{
-		refusesPods:      label(baseline),
-		refusesHostPath:  "remove these volumes, which the level also forbids, or see SECURITY.md#pods-are-not-root-on-workstations",
-		refusesVolumes:   "use PersistentVolumeClaims; or, to allow these volumes and node ports, " + exempt,
-		refusesNodePorts: "use the type ClusterIP; or, to allow node ports and volumes such as nfs, " + exempt,
+		refusesPods:       label(baseline),
+		refusesHostPath:   "remove these volumes, which the level also forbids, or see SECURITY.md#pods-are-not-root-on-workstations",
+		refusesVolumes:    "use PersistentVolumeClaims; or, to allow these volumes and node ports, " + exempt,
+		refusesProbeHosts: "remove the field host, so that the kubelet connects to the pod",
+		refusesNodePorts:  "use the type ClusterIP; or, to allow node ports and volumes such as nfs, " + exempt,
 	}[r]
 }

@@ -54,7 +54,7 @@ func (s policyServer) enforce(t *testing.T) {
 	s.kubectl(t, "label namespace default "+baseline)
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		require.ErrorContains(c, s.create(t, "kube-public", podWith("p", ""), client.DryRunAll), "pod-security-enforced")
-		require.ErrorContains(c, s.create(t, "default", podWith("p", nfs), client.DryRunAll), "pod-volumes")
+		require.ErrorContains(c, s.create(t, "default", podWith("p", nfs), client.DryRunAll), "pod-addresses")
 		require.ErrorContains(c, s.create(t, "default", serviceWith("s", "type: NodePort"), client.DryRunAll), "service-addresses")
 	}, time.Minute, 50*time.Millisecond)
 }
@@ -67,6 +67,25 @@ func podWith(name, spec string) string {
 
 func serviceWith(name, spec string) string {
 	return "apiVersion: v1, kind: Service, metadata: {name: " + name + "}, spec: {ports: [{port: 80}], " + spec + "}"
+}
+
+// addPodsWithProbes adds pod/probed, whose probe goes to the pod, and returns the names of others that name a host.
+func addPodsWithProbes(objects map[string]string) (names string) {
+	const get, dial = "{httpGet: {host: 127.0.0.1, port: 80}}", "{tcpSocket: {host: 127.0.0.1, port: 80}}"
+	sidecar := func(name, fields string) string {
+		return podWith(name, "initContainers: [{name: i, image: i, restartPolicy: Always, "+fields+"}]")
+	}
+	objects["pod/probed"] = sidecar("probed", "livenessProbe: {httpGet: {host: '', port: 80}}, lifecycle: {preStop: {httpGet: {port: 80}}}")
+	for i, fields := range []string{
+		"livenessProbe: " + get, "livenessProbe: " + dial, "readinessProbe: " + get, "readinessProbe: " + dial, "startupProbe: " + get,
+		"startupProbe: " + dial, "lifecycle: {postStart: " + get + "}", "lifecycle: {preStop: " + get + "}",
+	} {
+		name := fmt.Sprint("probe-", i)
+		objects["pod/"+name] = strings.Replace(podWith(name, ""), "image: c", "image: c, "+fields, 1)
+		objects["pod/init-"+name] = sidecar("init-"+name, fields)
+		names += "pod/" + name + " pod/init-" + name + " "
+	}
+	return names
 }
 
 func TestRefused_AgreesWithThePolicies(t *testing.T) {
@@ -88,8 +107,9 @@ func TestRefused_AgreesWithThePolicies(t *testing.T) {
 	} {
 		objects["pod/"+strings.ToLower(name)] = podWith(strings.ToLower(name), "volumes: [{name: v, "+name+": "+source+"}]")
 	}
-	const services, volumes = "service/balanced service/external service/health service/port", "pod/gitrepo pod/iscsi pod/nfs "
-	const allPods = "pod/configmap pod/csi pod/downwardapi pod/emptydir pod/ephemeral pod/image pod/persistentvolumeclaim pod/plain pod/projected pod/secret "
+	const services = "service/balanced service/external service/health service/port"
+	volumes := "pod/gitrepo pod/iscsi pod/nfs " + addPodsWithProbes(objects)
+	const allPods = "pod/probed pod/configmap pod/csi pod/downwardapi pod/emptydir pod/ephemeral pod/image pod/persistentvolumeclaim pod/plain pod/projected pod/secret "
 	namespaces := map[string]struct{ labels, refused string }{
 		"unlabelled": {"a=b", allPods + volumes + services},
 		"privileged": {"pod-security.kubernetes.io/enforce=privileged", allPods + volumes + services},
@@ -103,7 +123,7 @@ func TestRefused_AgreesWithThePolicies(t *testing.T) {
 		if namespace != "kube-system" {
 			s.kubectl(t, "create namespace "+namespace)
 		}
-		s.kubectl(t, "label namespace "+namespace+" "+tt.labels)
+		s.kubectl(t, "label namespace "+namespace+" pod-security.kubernetes.io/enforce-version=v1.30 "+tt.labels)
 		for name, fields := range objects {
 			require.NoError(t, s.create(t, namespace, fields), name)
 		}
@@ -132,7 +152,7 @@ func TestRefused_AgreesWithThePolicies(t *testing.T) {
 
 // The API server of the tests may drop a type whose feature gate is off, such as image.
 func TestIsRestricted_HasTheTypesOfThePolicy(t *testing.T) {
-	policies, err := manifests[map[string]any]("admission/pod-security/pod-volumes.yaml")
+	policies, err := manifests[map[string]any]("admission/pod-security/pod-addresses.yaml")
 	require.NoError(t, err)
 	for field := range reflect.TypeFor[corev1.VolumeSource]().Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
