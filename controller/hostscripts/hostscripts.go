@@ -60,6 +60,8 @@ var scripts embed.FS
 type Join struct {
 	Machine        string
 	KillIfCommands []string
+	// HasOwner means that the machine is not a server.
+	HasOwner bool
 	// LendWhileLocked is spec.lendWhileLocked.
 	LendWhileLocked bool
 	// Token is the path of the join token.
@@ -166,6 +168,7 @@ func switches(join Join) (lines string) {
 	add(join.ExternalRuntime, "runtime external")
 	add(join.LendWhileLocked, "desk lend-while-locked")
 	add(join.ControllerCleansUp, "clean-up controller")
+	add(join.HasOwner, "owner present")
 	add(join.Idle, "priority idle")
 	add(join.StandardKubeletDirectory, "kubelet-directory standard")
 	return lines

@@ -6,7 +6,7 @@
 #   76  /etc/5spot/keep exists
 #   77  the host could not be checked
 #   80 to 91  an attempt has just failed; see start.sh
-#   103 to 118  the causes that are named below
+#   103 to 120  the causes that are named below
 # Usage: join.sh [ROOT]. ROOT replaces / in tests. The file "data" in the same directory has one
 # value per line, after a key.
 # shellcheck source-path=SCRIPTDIR
@@ -14,7 +14,7 @@ PROGRAM_RUNS=75 KEPT=76 UNCHECKED=77
 ON_BATTERY=103 MEMORY_IN_USE=104 DISK_FULL=105 FIREWALL_AT_RISK=106 FIREWALL_UNTESTED=107
 PORT_IN_USE=108 OTHER_K0S=109 OTHER_KUBELET=110 FOREIGN_FILES=111 RESERVE_TOO_LARGE=112
 NO_MOUNT_NAMESPACE=113 PATH_HIDDEN=114 NO_NFTABLES=115 WRITE_FAILED=116 RESET_FAILED=117
-TOOL_MISSING=118
+TOOL_MISSING=118 FIREWALL_UNLISTED=119 HUGE_PAGES=120
 here=${0%/*} root=${1-}
 . "$here/clean.sh"
 

@@ -43,7 +43,7 @@ write_record() {
     cp "$here/dedicated.sh" "$here/lease.sh" "$record" || return 1
   fi
   {
-    grep -E '^(token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download|skip-check) ' "$here/data"
+    grep -E '^(owner|token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download|skip-check) ' "$here/data"
     printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
     k0s_directories | sed 's/^/directory /'
     if gets_own_network; then

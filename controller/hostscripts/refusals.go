@@ -24,6 +24,8 @@ const (
 	StatusWriteFailed      = 116
 	StatusResetFailed      = 117
 	StatusToolMissing      = 118
+	StatusFirewallUnlisted = 119
+	StatusHugePages        = 120
 )
 
 // Checks of JoinCommand that do not apply to every cluster.

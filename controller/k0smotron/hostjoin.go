@@ -25,6 +25,7 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	const ingress = "/etc/haproxy/certs/" // for a control plane behind an ingress
 	join := hostscripts.Join{
 		Machine:         sm.Name,
+		HasOwner:        sm.Spec.HasOwner(),
 		KillIfCommands:  sm.Spec.KillIfCommands,
 		LendWhileLocked: sm.Spec.LendWhileLocked,
 		Token:           fileIn(bootstrap["workingDir"], "/etc", "k0s.token"),
