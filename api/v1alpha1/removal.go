@@ -15,6 +15,9 @@ const (
 	// CordonedAnnotation is "true" on a Node that the controller has cordoned for a shutdown. Unlike
 	// status.shutdown, it survives a restore of the management cluster.
 	CordonedAnnotation = "5spot.finos.org/cordoned"
+	// GuardTakesDeletionsAnnotation is on the Machine; it is "true" if the host's guard kills the pods
+	// when the agent reports that the Node was deleted, whatever the clean-up commands are.
+	GuardTakesDeletionsAnnotation = "5spot.finos.org/guard-takes-deletions"
 )
 
 // Condition types for removals that are not complete.

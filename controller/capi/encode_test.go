@@ -56,7 +56,7 @@ func TestMachine_WithoutTemplate(t *testing.T) {
 	sm.Spec.MachineTemplate = nil
 	machine := Machine(sm, V1Beta2)
 	require.Len(t, machine.GetLabels(), 2)
-	require.Len(t, machine.GetAnnotations(), 7)
+	require.Len(t, machine.GetAnnotations(), 8)
 	require.NotContains(t, machine.Object["spec"], "version")
 }
 

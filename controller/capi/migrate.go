@@ -24,8 +24,9 @@ func Migrate(object *unstructured.Unstructured, sm *v1alpha1.ScheduledMachine) b
 	object.SetOwnerReferences(refs)
 	marked := newObject(sm, object.GroupVersionKind())
 	if object.GroupVersionKind().GroupKind() == (schema.GroupKind{Group: Group, Kind: "Machine"}) {
-		// Its infrastructure object has no clean-up commands, so a removal has to wait for the kubelet.
-		marked.SetAnnotations(merge(marked.GetAnnotations(), creationAnnotations(sm), map[string]string{v1alpha1.CleansPodsAnnotation: "false"}))
+		// Its host has no clean-up commands and no guard, so a removal has to wait for the kubelet.
+		unguarded := map[string]string{v1alpha1.CleansPodsAnnotation: "false", v1alpha1.GuardTakesDeletionsAnnotation: "false"}
+		marked.SetAnnotations(merge(marked.GetAnnotations(), creationAnnotations(sm), unguarded))
 	}
 	object.SetLabels(merge(object.GetLabels(), marked.GetLabels()))
 	object.SetAnnotations(merge(object.GetAnnotations(), marked.GetAnnotations()))

@@ -24,6 +24,7 @@ func TestMigrate_MigratesObjectsOfRustVersion(t *testing.T) {
 		delete(annotations, v1alpha1.TemplateHashAnnotation) // the template of the old object is unknown
 		if want.GetKind() == "Machine" {
 			annotations[v1alpha1.CleansPodsAnnotation] = "false"
+			annotations[v1alpha1.GuardTakesDeletionsAnnotation] = "false"
 		}
 		require.Equal(t, annotations, old.GetAnnotations(), want.GetKind())
 		require.Equal(t, want.GetLabels(), old.GetLabels(), want.GetKind())

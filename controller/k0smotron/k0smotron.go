@@ -31,10 +31,17 @@ func ExtendInfrastructure(sm *v1alpha1.ScheduledMachine, infrastructure *unstruc
 // MachineAnnotations returns the record of how the host of a new Machine is set up.
 func MachineAnnotations(sm *v1alpha1.ScheduledMachine) map[string]string {
 	return map[string]string{
-		v1alpha1.SystemHostnameAnnotation: strconv.FormatBool(UsesSystemHostname(sm)),
-		v1alpha1.CleansPodsAnnotation:     strconv.FormatBool(GetsCleanUp(sm)),
-		v1alpha1.JoinCheckAnnotation:      joinCheck(sm),
+		v1alpha1.SystemHostnameAnnotation:      strconv.FormatBool(UsesSystemHostname(sm)),
+		v1alpha1.CleansPodsAnnotation:          strconv.FormatBool(GetsCleanUp(sm)),
+		v1alpha1.JoinCheckAnnotation:           joinCheck(sm),
+		v1alpha1.GuardTakesDeletionsAnnotation: strconv.FormatBool(GetsJoinCheck(sm)),
 	}
+}
+
+// GuardTakesDeletions reports whether a Machine records a guard that kills the pods when the agent
+// reports the deletion of the Node.
+func GuardTakesDeletions(machine *unstructured.Unstructured) bool {
+	return machine.GetAnnotations()[v1alpha1.GuardTakesDeletionsAnnotation] == "true"
 }
 
 // UsesSystemHostname reports whether k0smotron names the Node after the host. Otherwise the Node

@@ -12,6 +12,7 @@ metadata:
     5spot.finos.org/scheduled-machine-uid: 3f0c9a52-6d0e-4a55-9f43-5a3c2f1f7d11
     5spot.finos.org/system-hostname: "false"
     5spot.finos.org/cleans-pods: "true"
+    5spot.finos.org/guard-takes-deletions: "true"
     5spot.finos.org/join-check: cf9facd7970968aa
     cluster.x-k8s.io/skip-remediation: "true"
     machine.cluster.x-k8s.io/exclude-node-draining: "true"
