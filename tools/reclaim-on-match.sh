@@ -229,7 +229,7 @@ read_entry() {
     return
   fi
   strip "$entry"
-  "check_$key"
+  "check_$key" "$1"
   [[ ! ${bare,,} =~ ^comm($BLANKS)?: ]] || doubt='comm: only works in spec.killIfCommands; in this file, put the name alone into match_commands'
   [[ -z $nul && $entry != *$'\n'* ]] || fault='an entry is one line without NUL'
   if [[ -n $fault ]]; then
@@ -241,7 +241,8 @@ read_entry() {
   if [[ $key == match_commands ]]; then COMMANDS+=("$entry") NAMES+=("$bare"); else SUBSTRINGS+=("$entry"); fi
 }
 
-# check_match_commands sets fault if the entry cannot be used, and doubt if it is probably a mistake.
+# check_match_commands STRING sets fault if the entry cannot be used, and doubt if it is probably a
+# mistake. A command line is none if the other list has it too, as the controller writes it.
 check_match_commands() {
   [[ -n $bare ]] || fault='an empty string would match every process; remove it'
   [[ $bare != */* ]] || fault="a command name has no '/'; give the last part of the path, or use match_argv_substrings"
@@ -251,7 +252,7 @@ check_match_commands() {
   [[ $bare != [=!]* ]] || doubt='is taken literally, because entries have no operators; give the name alone'
   [[ $bare != *[*?]* && $bare != ^* ]] ||
     doubt='is matched literally, not as a pattern; give the whole name, or search the arguments for its fixed part'
-  [[ $bare != *' -'* && ($bare != *' '* || ${#bare} -le $COMM_BYTES) ]] ||
+  [[ $bare != *' -'* && ($bare != *' '* || ${#bare} -le $COMM_BYTES) || ${text/"$1"/} == *"$1"* ]] ||
     doubt='is compared with the name of a program, without arguments; for a command line, use match_argv_substrings'
   [[ $bare != *[,\;]* ]] || doubt='is treated as one name, not a list; write each program as a separate entry'
 }

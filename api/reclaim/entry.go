@@ -39,13 +39,14 @@ func unquote(entry string) string {
 // match most command lines.
 const minSubstringBytes = 3
 
-// ConfigFor returns the configuration for spec.killIfCommands, without the entries that CheckEntry
-// refuses. An entry with '/' or a space inside can only match arguments. An entry with NamePrefix,
-// or under three bytes, is only compared with command names. Any other is used for both.
+// ConfigFor returns the configuration for spec.killIfCommands, without the entries that an agent
+// would refuse. Patterns and lists stay, as literal text. An entry with '/' can only match arguments.
+// An entry with NamePrefix, or under three bytes, is only compared with command names. Any other is
+// used for both.
 func ConfigFor(killIfCommands []string) Config {
 	c := emptyConfig()
 	for _, entry := range killIfCommands {
-		if CheckEntry(entry) != nil {
+		if checkUsable(entry) != nil {
 			continue
 		}
 		command, substring := splitEntry(entry)
@@ -75,7 +76,7 @@ func splitEntry(entry string) (command, substring string) {
 	if unquote(entry) == command && len(command) >= minSubstringBytes && !substitution {
 		substring = command
 	}
-	if strings.ContainsAny(command, "/ ") {
+	if strings.Contains(command, "/") {
 		command = ""
 	}
 	if len(substring) < minSubstringBytes {
@@ -84,8 +85,12 @@ func splitEntry(entry string) (command, substring string) {
 	return command, substring
 }
 
-// CheckEntry returns why an entry of spec.killIfCommands cannot be used, or nil.
-func CheckEntry(entry string) error {
+// CheckEntry returns why an entry of spec.killIfCommands cannot match the owner's program, or nil. The
+// error names the entry and the remedy.
+func CheckEntry(entry string) error { return cmp.Or(checkUsable(entry), CheckLiteral(entry)) }
+
+// checkUsable returns why ConfigFor skips an entry, or nil.
+func checkUsable(entry string) error {
 	command, substring := splitEntry(entry)
 	fault := checkSubstring(Bare(entry))
 	switch _, prefixed := NameOnly(entry); {
@@ -142,7 +147,7 @@ func doubtCommand(s string) string {
 	case strings.ContainsAny(bare, ",;"):
 		return "is treated as one name, not a list; write each program as a separate entry"
 	case isCommandLine(bare):
-		return "is compared with the name of a program, without arguments; for a command line, use " + keySubstrings
+		return doubtCommandLine
 	case strings.ContainsAny(bare, "*?") || strings.HasPrefix(bare, "^"):
 		return "is matched literally, not as a pattern; give the whole name, or search the arguments for its fixed part"
 	case strings.HasPrefix(bare, "=") || strings.HasPrefix(bare, "!"):
@@ -154,6 +159,9 @@ func doubtCommand(s string) string {
 	}
 	return ""
 }
+
+// doubtCommandLine is the warning about an entry of match_commands such as "java -jar app.jar".
+const doubtCommandLine = "is compared with the name of a program, without arguments; for a command line, use " + keySubstrings
 
 // isCommandLine reports whether a name looks like a program with its arguments.
 func isCommandLine(name string) bool {
@@ -182,10 +190,10 @@ func Doubt(entry string) string {
 	switch {
 	case foreignSyntax.MatchString(cmp.Or(command, Bare(entry))):
 		doubt = doubtForeign
+	case command == "", strings.Contains(command, " ") && substring != "":
+		doubt = doubtSubstring(substring)
 	case isCommandLine(command):
 		doubt = "is compared with the name of a program, without arguments; remove comm: to search the command line"
-	case command == "":
-		doubt = doubtSubstring(substring)
 	}
 	if doubt == "" {
 		return ""

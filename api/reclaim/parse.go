@@ -201,6 +201,9 @@ func (l *loader) addEntry(key, entry string, at *unstable.Node) {
 	if key == keyCommands {
 		doubt = doubtCommand(entry)
 	}
+	if doubt == doubtCommandLine && bytes.Count(l.parser.Data(), l.parser.Raw(at.Raw)) > 1 {
+		doubt = "" // the other list has it too, as ConfigFor writes it
+	}
 	if _, prefixed := NameOnly(entry); prefixed {
 		doubt = doubtPrefix
 	}

@@ -106,7 +106,7 @@ func TestParse_RefusesWithFileLineAndKey(t *testing.T) {
 
 func TestConfigFor(t *testing.T) {
 	c := ConfigFor([]string{"java", "go", "/opt/idea/", "com.intellij idea", "it's \"x\"\\"})
-	require.Equal(t, []string{"java", "go"}, c.MatchCommands)
+	require.Equal(t, []string{"java", "go", "com.intellij idea", "it's \"x\"\\"}, c.MatchCommands)
 	require.Equal(t, []string{"java", "/opt/idea/", "com.intellij idea", "it's \"x\"\\"}, c.MatchArgvSubstrings)
 	require.True(t, ConfigFor(nil).Inert())
 	require.True(t, ConfigFor([]string{}).Inert())
@@ -118,7 +118,7 @@ func TestConfigFor_ReadsPastedEntriesAndSkipsBadOnes(t *testing.T) {
 		require.Empty(t, Doubt(pasted))
 	}
 	c := ConfigFor([]string{"java ", `"a" "b"`})
-	require.Equal(t, []string{"java"}, c.MatchCommands)
+	require.Equal(t, []string{"java", `"a" "b"`}, c.MatchCommands)
 	require.Equal(t, []string{"java ", `"a" "b"`}, c.MatchArgvSubstrings)
 	for _, entry := range []string{" /opt/idea/", "java, idea", "java;idea", "studio*", "idea?", "^java$", "/opt/*/idea", "~/bin/idea"} {
 		require.NotEmpty(t, Doubt(entry), "%q", entry)

@@ -1,0 +1,30 @@
+package reclaim
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+)
+
+var (
+	// patternSyntax matches globs and regular expressions. Brackets only count in a single word,
+	// because servers have titles such as "gunicorn: worker [shop]".
+	patternSyntax = regexp.MustCompile(`[*?|]|\.\+|^\^|\$$|^\S*[][{}]\S*$`)
+	// options matches from the first option or value on. Separators are ordinary there, as in
+	// "--features=a,b".
+	options = regexp.MustCompile(`((^| )-\S|=).*`)
+)
+
+// CheckLiteral returns an error if an entry of spec.killIfCommands is a pattern or a list. Entries are
+// matched literally, so it would miss the owner's program. An entry with '/' is accepted, because
+// arguments such as /opt/app/lib/* occur.
+func CheckLiteral(entry string) error {
+	switch name, _ := splitEntry(entry); {
+	case strings.Contains(entry, "/"):
+	case strings.HasPrefix(name, "- "), strings.ContainsAny(options.ReplaceAllString(name, ""), ",;"):
+		return errors.New(about(entry, "is a list, but is matched as one name; write each program as a separate entry"))
+	case patternSyntax.MatchString(name):
+		return errors.New(about(entry, "is a pattern, but is matched literally; write each program as a separate entry, as comm:NAME or as a fixed part of its arguments"))
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package reclaim
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestCheckEntry_RefusesPatternsAndListsButConfigForKeepsThem(t *testing.T) {
+	for want, entries := range map[string][]string{
+		"is a pattern": {"idea*", "*.blend", "idea?", "a|b", "comm:a|b", "comm:studio*", `"idea*"`, "^idea", "code$", "idea.+", "[Ss]team", "[idea", "steam]", "java .*Main"},
+		"is a list":    {"idea,steam", "idea, steam", "idea;steam", "idea,", "comm:idea,comm:code", "[idea, steam]", "- idea", "Cut Studio, idea", "a-b,c", "idea, java -jar"},
+	} {
+		for _, entry := range entries {
+			require.ErrorContains(t, CheckEntry(entry), want, entry)
+			require.Equal(t, CheckEntry(entry), CheckLiteral(entry))
+			require.False(t, ConfigFor([]string{entry}).Inert(), entry)
+		}
+	}
+}
+
+func TestCheckEntry_AcceptsPunctuationOfRealProcesses(t *testing.T) {
+	for _, entry := range []string{
+		"/opt/app/lib/*", "/a,/b", "g++", "(sd-pam)", "App$Main", "--features=a,b", "-Wl,-z", "gcc -Wl,-z", "SteamLaunch AppId=1,2",
+		"gunicorn: worker [shop]", `\Program Files (x86)\`, "comm:tmux: server", "Cut - Studio",
+	} {
+		require.NoError(t, CheckEntry(entry))
+	}
+}
+
+func TestConfigFor_EntryWithASpaceIsInBothListsWithoutAWarning(t *testing.T) {
+	entries := []string{"Cut Studio", "Visual Studio Code", "java -jar app.jar"}
+	config := ConfigFor(entries)
+	require.Equal(t, entries, config.MatchCommands)
+	require.Equal(t, entries, config.MatchArgvSubstrings)
+	text, err := config.Encode()
+	require.NoError(t, err)
+	_, warnings, err := Load("reclaim.toml", text, nil)
+	require.NoError(t, err)
+	require.Empty(t, warnings)
+	for _, entry := range entries {
+		require.Empty(t, Doubt(entry))
+	}
+}
