@@ -156,27 +156,27 @@ test-settings: tmpdir controlplane ## Run a few tests in imitations of Ubuntu, o
 	@hack/quick.sh hack/test-settings.sh
 
 .PHONY: month
-month: ## Simulate four weeks of lent workstations, into docs/benchmarks/month.md; fails when an invariant is violated (14 CPU-minutes)
-	go run ./test/bench/month -out docs/benchmarks/month.md
+month: ## Simulate four weeks of lent workstations, into bin/bench/month.md; fails when an invariant is violated (14 CPU-minutes)
+	go run ./test/bench/month -out bin/bench/month.md
 
 .PHONY: bench-agent
-bench-agent: tmpdir controlplane ## Measure the agent and similar programs, into docs/benchmarks/agent.md; fails when a budget is missed (root, an idle machine)
+bench-agent: tmpdir controlplane ## Measure the agent and similar programs, into bin/bench/agent.md; fails when a budget is missed (root, an idle machine)
 	@hack/need.sh forkstat extrace pgrep:procps
 	go run ./test/bench/agent
 
 .PHONY: bench-controller
-bench-controller: tmpdir controlplane ## Measure the controller and similar programs, into docs/benchmarks/controller.md; fails when a budget is missed (an idle machine; root before Linux 6.6)
+bench-controller: tmpdir controlplane ## Measure the controller and similar programs, into bin/bench/controller.md; fails when a budget is missed (an idle machine; root before Linux 6.6)
 	go run ./test/bench/controller
 
 # bench-node and test-node use the real programs in K0S and K0SMOTRON, if set. RUN selects by name,
 # for example Guard or Node/reclaim.
 RUN ?= .
 .PHONY: bench-node
-bench-node: tmpdir controlplane-node ## Measure reclaims with a real kubelet, the owner's build and a shutdown, into docs/benchmarks/node.md; fails when a budget is missed (root, an idle machine)
+bench-node: tmpdir controlplane-node ## Measure reclaims with a real kubelet, the owner's build and a shutdown, into bin/bench/node.md; fails when a budget is missed (root, an idle machine)
 	go test -run=NONE -bench='$(RUN)' -benchtime=1x -v ./test/e2e
 
 .PHONY: bench
-bench: ## Run bench-agent, bench-controller, bench-node and month, one after the other; docs/benchmarks/default-network.md is measured separately
+bench: ## Run bench-agent, bench-controller, bench-node and month, one after the other; the reclaim with kube-router is measured separately
 	$(MAKE) -k -j1 bench-agent bench-controller bench-node month
 
 .PHONY: fuzz

@@ -45,7 +45,7 @@ func (d *demo) timeline(executed time.Time, w *watcher) error {
 		return err
 	}
 	fmt.Println(`"deleted": the API server has accepted the DELETE. "gone": the object no longer exists.`)
-	fmt.Println("The simulated host runs no pod processes. docs/benchmarks/default-network.md shows how soon real ones are killed.")
+	fmt.Println("The simulated host runs no pod processes. docs/benchmarks.md shows how soon real ones are killed.")
 	fmt.Println("\n" + d.sm.Status.Message)
 	if d.settings.svg == "" {
 		return nil

@@ -20,10 +20,10 @@ const (
 	outageBudget = 10 * time.Second
 )
 
-// BenchmarkNode writes docs/benchmarks/node.md, if all its parts have run.
+// BenchmarkNode writes bin/bench/node.md, if all its parts have run.
 func BenchmarkNode(b *testing.B) {
 	report.AwaitIdle(b.Context(), b)
-	page, path := report.NewPage(b, "node", "Benchmarks on a real node"), "../../docs/benchmarks/node.md"
+	page, path := report.NewPage(b, "node", "Benchmarks on a real node"), "../../bin/bench/node.md"
 	for _, part := range []struct {
 		name    string
 		measure func(*testing.B, *report.Page)
@@ -70,7 +70,7 @@ func measureReclaims(b *testing.B, page *report.Page) {
 			"Each cell shows the median and the range of %d runs. Zombies count as ended. Budgets are checked before rounding.\n\n"+
 			"In every row, the *kill time* starts when the reclaim request is stored, and ends with the last pod process. "+
 			"In the last row, the machine has custom clean-up commands, so the kubelet kills all pods except the agent's, and the Node is deleted afterwards.\n\n"+
-			"The host [shares its CPUs](bottlenecks.md#killing-pods-on-a-busy-machine) with both control planes, and uses cgroup %s. "+
+			"The host shares its CPUs with both control planes, and uses cgroup %s. "+
 			"With v1, the guard lists and signals each process; with v2, one write kills all of them.",
 			busyPods, programs, reclaimRuns, cgroupVersion()),
 		Columns: []string{"`java` → Node gone", "`java` → last pod process ended", "kill time"},

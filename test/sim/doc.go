@@ -1,6 +1,6 @@
 // Package sim runs the product's controllers in virtual time, against API servers in memory. Hosts,
 // kubelets, the node agent, the scheduler, Cluster API and k0smotron are simulated, as they were
-// measured to behave; docs/benchmarks/month.md has the assumptions.
+// measured to behave; test/bench/month/page.tmpl has the assumptions.
 //
 // A scenario is a world, an event, time that passes, and what must hold:
 //

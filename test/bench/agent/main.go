@@ -1,5 +1,5 @@
 // Command agent measures the cost and latency of the agent, and compares both with other programs
-// in the same run. It writes the results to docs/benchmarks/agent.md, and fails if a budget is
+// in the same run. It writes the results to bin/bench/agent.md, and fails if a budget is
 // missed. It needs root, forkstat, extrace, pgrep, GNU sleep and an idle machine. With -only stress it
 // runs the agent under load for ten minutes instead.
 package main

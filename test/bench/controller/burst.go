@@ -51,7 +51,7 @@ func (f fleet) burst() report.Section {
 			"which does not run in this benchmark, so the table excludes them.", writers, rounds),
 		Analysis: "All processes share the machine's CPUs, so a burst lasts as long as their combined work takes. A reclaim needs four requests that bare deletes " +
 			"do not: the agent annotates the Node, and the controller reads the Node, lists its pods and records the reclaim in the status of the ScheduledMachine. " +
-			"[The status write](bottlenecks.md#the-status-write-in-a-burst) is the most expensive of them. The following table covers the median rounds.\n\n" +
+			"The status write is the most expensive of them. The following table covers the median rounds.\n\n" +
 			cpuTable(f.programs(), median.cpu, bareMedian.cpu),
 		Columns: []string{"first Machine", "median", "last Machine", "time to send all requests", "last Machine of the slowest round", "machines"},
 		Rows: []report.Row{row.Within("last ≤ 6 × bare deletes, slowest round ≤ 5 s", median.last() <= 6*bareMedian.last() && slowest <= 5*time.Second), peer, report.Row{

@@ -1,5 +1,5 @@
 // Command controller measures the controller's resources at rest and its latency, and compares both
-// with other programs in the same run. It writes the results to docs/benchmarks/controller.md, and
+// with other programs in the same run. It writes the results to bin/bench/controller.md, and
 // fails if a budget is missed. It waits until the machine is idle.
 //
 // The controller runs as a process of its own, with real API servers. The end-to-end time of a

@@ -5,7 +5,7 @@
 //	go run ./test/bench/month -seeds 3 -machines 50
 //	go run ./test/bench/month -seed 17 -machines 10 -faults -trace ws-03
 //
-// With -out it runs everything that docs/benchmarks/month.md shows, and writes that page.
+// With -out it runs everything that bin/bench/month.md shows, and writes that page.
 package main
 
 import (

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"text/template"
@@ -40,6 +41,7 @@ func writePage(t *testing.T, out string) {
 		Incidents: breakdowns(t), Rush: rush(t, 500), Refusals: refusals(t, 160, 240),
 	}
 	if !t.Failed() { // the page states that all checks have passed
+		require.NoError(t, os.MkdirAll(filepath.Dir(out), 0o755))
 		require.NoError(t, os.WriteFile(out, p.render(t), 0o600))
 	}
 }

@@ -28,7 +28,7 @@ type Bench struct {
 // Main adds the common flags of the benchmark test/bench/<name>, runs it and exits.
 func Main(name string, flags *flag.FlagSet, run func(Bench)) {
 	var b Bench
-	flags.StringVar(&b.out, "out", "docs/benchmarks/"+name+".md", "file to write")
+	flags.StringVar(&b.out, "out", "bin/bench/"+name+".md", "file to write")
 	flags.Float64Var(&b.scale, "scale", 1, "how much to measure; below 1 is a trial run, which does not wait for an idle machine")
 	flags.StringVar(&b.only, "only", "", "measure and print only these parts, separated by commas; \"list\" names them")
 	_ = flags.Parse(os.Args[1:]) // it exits

@@ -48,14 +48,14 @@ func awaitIdle(ctx context.Context, proc procfs.FS) error {
 }
 
 // DescribeVersion returns the line of a page that names the measured version of 5-Spot. Like the
-// Makefile, it takes the version from git. Pages that the same run has written do not make it dirty.
+// Makefile, it takes the version from git.
 func DescribeVersion(ctx context.Context) string {
 	out, err := exec.CommandContext(ctx, "git", "describe", "--tags", "--always").Output()
 	if err != nil {
 		return "Version of 5-Spot: unknown."
 	}
 	version := strings.TrimSpace(string(out))
-	if exec.CommandContext(ctx, "git", "diff", "--quiet", "HEAD", "--", ":/", ":/!docs/benchmarks").Run() != nil {
+	if exec.CommandContext(ctx, "git", "diff", "--quiet", "HEAD").Run() != nil {
 		version += "-dirty"
 	}
 	return "Version of 5-Spot: `" + version + "`."
