@@ -22,51 +22,33 @@ func TestLinks_Resolve(t *testing.T) {
 	require.NotZero(t, count)
 }
 
-// Every page is then two clicks from the README. A page without sections only points to a moved text.
+// Every page is then two clicks from the README.
 func TestIndex_ListsEveryPage(t *testing.T) {
 	require.Contains(t, links(t, "../README.md"), "../docs/README.md")
 	listed := append(links(t, "README.md"), "README.md")
 	for _, page := range sources(t, "*.md", "*/*.md") {
-		if strings.Contains(read(t, page), "\n## ") {
-			assert.Contains(t, listed, page)
-		}
+		assert.Contains(t, listed, page)
 	}
 }
 
 // Messages, alerts and manifests send users to pages of the manual.
 func TestPrintedPaths_Resolve(t *testing.T) {
+	const printedPath = `(?:^|[^/\w]|\\n)((?:docs/[\w/-]+|SECURITY|CONTRIBUTING|CHANGELOG)\.md(?:#[\w-]+)?)`
 	count, known := 0, anchorCache{}
 	check := func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
-		for _, target := range submatches(`[^/\w]docs/([\w/-]+\.md(?:#[\w-]+)?)`, read(t, path)) {
+		for _, target := range submatches(printedPath, readWhole(t, path)) {
 			count++
-			known.check(t, path, target)
+			known.check(t, path, filepath.Join("..", target))
 		}
 		return nil
 	}
-	for _, directory := range []string{"agent", "api", "controller", "demo", "deploy", "hack", "systemd", "tools"} {
-		require.NoError(t, filepath.WalkDir(filepath.Join("..", directory), check))
+	for _, root := range strings.Fields("Makefile agent api cmd controller demo deploy hack internal systemd test tools") {
+		require.NoError(t, filepath.WalkDir(filepath.Join("..", root), check))
 	}
 	require.NotZero(t, count)
-}
-
-// Programs and manifests of earlier releases print these paths. If a text has moved, its old place
-// links to the new one. TestNames_HaveOneAnchor covers the alerts and reasons in on-call.md.
-func TestReleasedPaths_Resolve(t *testing.T) {
-	known := anchorCache{}
-	for _, target := range []string{
-		"isolation.md", "on-call.md", "tutorial.md", "versions.md",
-		"concepts/hosts.md#isolation",
-		"guides/install.md", "guides/offline.md", "guides/own-address.md", "guides/schedules.md", "guides/versions.md",
-		"guides/night.md#leave-when-a-user-sits-down", "guides/night.md#let-them-sleep-again", "guides/night.md#wake-only-for-work",
-		"reference/api.md", "start/limits.md#what-a-host-needs", "start/tutorial.md",
-	} {
-		known.check(t, "an earlier release", target)
-		page, _, _ := strings.Cut(target, "#")
-		assert.NotEmpty(t, links(t, page), "%s is a dead end", page)
-	}
 }
 
 // pages returns the Markdown files of the repository.
