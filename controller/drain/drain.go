@@ -43,7 +43,8 @@ const passTimeout = 20 * time.Second
 // grace period. Completed pods are ignored.
 //
 // began is the start of the drain. A replacement pod that has landed on the Node since then, because
-// it tolerates the cordon, is neither evicted nor returned. The clean-up of the host kills it.
+// it tolerates the cordon or names the Node, is neither evicted nor returned. The clean-up of the
+// host kills it.
 func Pass(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, rules []Rule, began time.Time, answer func(error)) (Left, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()

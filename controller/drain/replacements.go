@@ -2,6 +2,7 @@ package drain
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -34,9 +35,9 @@ func replacementCandidates(pods []metav1.PartialObjectMetadata, namespaces map[s
 	return candidates
 }
 
-// withoutReplacements removes from pods the candidates that tolerate the cordon. The scheduler
-// prefers the emptied Node, so each eviction of such a pod would only bring the next one. A pod with
-// a remote volume is still evicted, so that the kubelet unmounts the volume.
+// withoutReplacements removes from pods the candidates that tolerate the cordon or name their Node.
+// The scheduler prefers the emptied Node, so each eviction of such a pod would only bring the next
+// one. A pod with a remote volume is still evicted, so that the kubelet unmounts the volume.
 //
 // If the specs cannot be listed, for example because they exceed the size limit of a response, it
 // returns all pods. Failing the pass instead would keep the other pods from being evicted.
@@ -52,9 +53,17 @@ func withoutReplacements(ctx context.Context, connection *childcluster.Connectio
 	stays := map[types.UID]bool{}
 	for i := range withSpecs {
 		uid, spec := withSpecs[i].UID, &withSpecs[i].Spec
-		stays[uid] = candidates[uid] && toleratesNoSchedule(spec, corev1.TaintNodeUnschedulable) && !slices.ContainsFunc(spec.Volumes, isRemote)
+		passesCordon := toleratesNoSchedule(spec, corev1.TaintNodeUnschedulable) || slices.ContainsFunc(withSpecs[i].ManagedFields, setsNodeName)
+		stays[uid] = candidates[uid] && passesCordon && !slices.ContainsFunc(spec.Volumes, isRemote)
 	}
 	return slices.DeleteFunc(pods, func(pod metav1.PartialObjectMetadata) bool { return stays[pod.UID] })
+}
+
+// setsNodeName reports whether a client has written spec.nodeName. The scheduler's binding leaves no
+// such entry.
+func setsNodeName(entry metav1.ManagedFieldsEntry) bool {
+	var fields map[string]map[string]any
+	return entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) == nil && fields["f:spec"]["f:nodeName"] != nil
 }
 
 // toleratesNoSchedule reports whether a pod tolerates the NoSchedule taint with that key.

@@ -51,6 +51,13 @@ func tolerating(key string, effect corev1.TaintEffect) podEdit {
 	}
 }
 
+// writtenWith removes the tolerations, and records the fields that the pod's creator has set.
+func writtenWith(fields string) podEdit {
+	return func(pod *corev1.Pod) {
+		pod.Spec.Tolerations, pod.ManagedFields = nil, []metav1.ManagedFieldsEntry{{FieldsV1: metav1.NewFieldsV1(fields)}}
+	}
+}
+
 func mounting(source corev1.VolumeSource) podEdit {
 	return func(pod *corev1.Pod) { pod.Spec.Volumes = []corev1.Volume{{VolumeSource: source}} }
 }
@@ -85,7 +92,7 @@ func passOver(t *testing.T, rules []Rule, listErr error, pods ...client.Object) 
 	return result
 }
 
-func TestPass_IgnoresOnlyReplacementsThatTolerateTheCordon(t *testing.T) {
+func TestPass_IgnoresOnlyReplacementsThatPassTheCordon(t *testing.T) {
 	ignored := passResult{specLists: 1}
 	evicted := passResult{left: "terminating: shop/app", evictions: 1}
 	evictedForItsSpec := passResult{left: "terminating: shop/app", evictions: 1, specLists: 1}
@@ -102,6 +109,8 @@ func TestPass_IgnoresOnlyReplacementsThatTolerateTheCordon(t *testing.T) {
 		"tolerates the cordon by key":     {tolerating(corev1.TaintNodeUnschedulable, ""), ignored},
 		"tolerates every NoSchedule":      {tolerating("", corev1.TaintEffectNoSchedule), ignored},
 		"with an emptyDir":                {mounting(corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}), ignored},
+		"names its Node":                  {writtenWith(`{"f:spec":{"f:containers":{},"f:nodeName":{}}}`), ignored},
+		"was bound by the scheduler":      {writtenWith(`{"f:spec":{"f:containers":{}}}`), evictedForItsSpec},
 		"from before the drain":           {createdAfter(-time.Second), evicted},
 		"of a Job":                        {ownedBy("Job", true), evicted},
 		"with an owner but no controller": {ownedBy("ReplicaSet", false), evicted},
