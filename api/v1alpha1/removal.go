@@ -12,8 +12,8 @@ const (
 	// UnclaimedAnnotation is on a lent Node that a controller is going to delete, because it has no
 	// Machine for it. A controller that has the Machine removes the annotation, which keeps the Node.
 	UnclaimedAnnotation = "5spot.finos.org/unclaimed"
-	// CordonedAnnotation is "true" on a Node that the controller has cordoned for a shutdown. Unlike
-	// status.shutdown, it survives a restore of the management cluster.
+	// CordonedAnnotation is "true" on a Node that the controller has cordoned. Unlike the status, it
+	// survives a restore of the management cluster.
 	CordonedAnnotation = "5spot.finos.org/cordoned"
 	// GuardTakesDeletionsAnnotation is on the Machine; it is "true" if the host's guard kills the pods
 	// when the agent reports that the Node was deleted, whatever the clean-up commands are.
@@ -42,6 +42,10 @@ const (
 
 // ReasonHostNotClean is the reason of the condition Ready while HostNotClean is present.
 const ReasonHostNotClean = "HostNotClean"
+
+// ReasonScheduledMachineGone is the reason of the event on a Machine that has no ScheduledMachine, and
+// will be removed.
+const ReasonScheduledMachineGone = "ScheduledMachineGone"
 
 // ReasonReclaimWaiting is the reason of the condition ReclaimWaiting.
 const ReasonReclaimWaiting = "ReclaimWaiting"

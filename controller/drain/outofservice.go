@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/retry"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -27,7 +28,10 @@ func TakeOutOfService(ctx context.Context, connection *childcluster.Connection, 
 		if current.Silent && !keepsVolumes && !slices.ContainsFunc(live.Spec.Taints, func(t corev1.Taint) bool { return t.Key == taint.Key }) {
 			live.Spec.Taints = append(live.Spec.Taints, taint)
 		}
-		live.Spec.Unschedulable = true
+		if !live.Spec.Unschedulable {
+			live.Spec.Unschedulable = true
+			metav1.SetMetaDataAnnotation(&live.ObjectMeta, v1alpha1.CordonedAnnotation, "true")
+		}
 		return nil
 	})
 	if err != nil || !keepsVolumes {
@@ -40,10 +44,14 @@ func TakeOutOfService(ctx context.Context, connection *childcluster.Connection, 
 	return DeletePods(ctx, connection, without, NoGrace, HostSilent)
 }
 
-// ReturnToService removes that taint, and the cordon if unschedulable is false.
-func ReturnToService(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, unschedulable bool) error {
+// ReturnToService removes that taint, and the controller's cordon. A cordon is the controller's if
+// the Node has CordonedAnnotation, or if recorded is true.
+func ReturnToService(ctx context.Context, connection *childcluster.Connection, node *childcluster.Node, recorded bool) error {
 	return updateService(ctx, connection, node, func(live *corev1.Node) error {
-		live.Spec.Taints, live.Spec.Unschedulable = slices.DeleteFunc(live.Spec.Taints, childcluster.IsOutOfService), unschedulable
+		live.Spec.Taints = slices.DeleteFunc(live.Spec.Taints, childcluster.IsOutOfService)
+		if recorded || childcluster.NodeOf(live).Cordoned {
+			live.Spec.Unschedulable = false
+		}
 		delete(live.Annotations, v1alpha1.CordonedAnnotation)
 		return nil
 	})

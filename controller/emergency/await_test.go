@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
@@ -76,4 +77,33 @@ func TestReclaim_KeepsTheNodeOfAnOldKubeletIfTheMachineHasADeletionHook(t *testi
 	f.now = f.now.Add(r.PodKillWait + time.Second)
 	f.reconcile(r)
 	require.False(t, exists(t, f.child, f.node))
+}
+
+func TestRemoval_WithOwnCleanUpSkipsTheKubeletOnlyIfTheAgentTellsTheGuard(t *testing.T) {
+	reporting := func(state string) func(*fixture) {
+		return func(f *fixture) { f.node.Annotations[reclaim.AnnotationAgentState] = state }
+	}
+	for name, tt := range map[string]struct {
+		change func(*fixture)
+		waits  bool
+	}{
+		"the agent's request": {func(*fixture) {}, false},
+		"the shell tool":      {reporting(`{"state":"armed","version":"reclaim-on-match.sh"}`), true},
+		"no agent":            {reporting(""), true},
+		"a silent agent": {func(f *fixture) {
+			f.node.Spec.Taints = []corev1.Taint{{Key: reclaim.TaintAgentNotArmed, Effect: corev1.TaintEffectNoSchedule}}
+		}, true},
+		"the kill switch": {func(f *fixture) { f.sm.Spec.KillSwitch = true }, true},
+		"a deletion hook": {withDeletionHook, true},
+		"an earlier guard": {func(f *fixture) {
+			unstructured.RemoveNestedField(f.machine.Object, "metadata", "annotations", v1alpha1.GuardTakesDeletionsAnnotation)
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, withSlowPods, withOldKubelet, (*fixture).ownCleanUp, reporting(`{"state":"requested"}`), tt.change)
+			f.reconcile(f.reconciler())
+			require.Equal(t, tt.waits, exists(t, f.child, f.node))
+			require.Equal(t, tt.waits, exists(t, f.management, f.machine))
+		})
+	}
 }

@@ -118,8 +118,8 @@ func killSwitchWithHostOff(f *fixture) {
 }
 
 // spec.killSwitch is set to false while the child cluster is unreachable, or while the controller
-// restarts. Package scheduledmachine returns the Node to service from status.shutdown.
-func TestKillSwitch_CancelledWithoutConnectionRecordsCordon(t *testing.T) {
+// restarts. Package scheduledmachine returns the Node to service by its annotation.
+func TestKillSwitch_CancelledWithoutConnectionLeavesAMarkedCordon(t *testing.T) {
 	for name, lose := range map[string]func(*fixture, *Reconciler) *Reconciler{
 		"child unreachable": func(f *fixture, r *Reconciler) *Reconciler {
 			f.children.Lose(childcluster.Key(f.sm), childcluster.ErrNotAnswering)
@@ -144,7 +144,7 @@ func TestKillSwitch_CancelledWithoutConnectionRecordsCordon(t *testing.T) {
 			require.NoError(t, err)
 			status := f.stored().Status
 			require.Nil(t, status.Termination)
-			require.Equal(t, f.node.UID, status.Shutdown.CordonedNodeUID)
+			require.True(t, childcluster.NodeOf(f.storedNode()).Cordoned)
 		})
 	}
 }

@@ -10,8 +10,6 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/childcluster"
-	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/failure"
 )
 
@@ -73,24 +71,18 @@ func (s *scope) isCancelled() bool {
 	return s.recorded && s.reclaim == nil && !s.sm.Spec.KillSwitch && s.steps.NodeDeletedAt == nil && s.steps.MachineDeletedAt == nil
 }
 
-// cancelTermination keeps the machine in its cluster.
+// cancelTermination keeps the machine in its cluster. Without a connection to that cluster, package
+// scheduledmachine returns the Node to service later.
 func (r *Reconciler) cancelTermination(ctx context.Context, s *scope) error {
-	if s.onChild() {
-		err := drain.ReturnToService(ctx, s.child, &childcluster.Node{Name: s.steps.NodeName, UID: s.steps.NodeUID}, false)
-		if apierrors.IsNotFound(err) {
-			s.steps.NodeDeletedAt = r.now() // too late: the retry continues the removal
-			return err
-		}
-		if ignoreGone(err) != nil {
-			return failure.OfChild(err)
-		}
+	switch err := s.undoCordon(ctx); {
+	case apierrors.IsNotFound(err):
+		s.steps.NodeDeletedAt = r.now() // too late: the retry continues the removal
+		return err
+	case ignoreGone(err) != nil:
+		return failure.OfChild(err)
 	}
 	err := r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
 		status.Termination = nil
-		if s.child == nil && s.steps.NodeUID != "" {
-			// Package scheduledmachine returns the Node to service when the child cluster is connected.
-			status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: s.steps.MachineUID, StartedAt: *r.now(), CordonedNodeUID: s.steps.NodeUID}
-		}
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
 	})

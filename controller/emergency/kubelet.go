@@ -7,13 +7,17 @@ package emergency
 //     Machine, because the clean-up would stop the kubelet too early.
 //   - With a kubelet older than 1.37, awaitKubelet keeps both the Node and the Machine. It also does so
 //     if a deletion hook, or a Cluster that is paused or missing, delays the clean-up.
+//
+// With a user's own commands, there is no wait either if the agent has the guard kill the pods.
 
 import (
 	"context"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/version"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -37,11 +41,31 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 	return 0, nil
 }
 
-// hostKillsPods reports whether the deletion of the Machine kills the processes of the pods at once.
+// hostKillsPods reports whether the deletion of Node and Machine kills the processes of the pods at once.
 func (r *Reconciler) hostKillsPods(ctx context.Context, s *scope) bool {
 	machine, _ := r.recordedMachine(ctx, s)
 	cluster, _ := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
-	return machine != nil && k0smotron.CleanUpKillsPods(machine) && !capi.HasDeletionHook(machine) && cluster != nil && !capi.Paused(cluster)
+	return s.needsNoKubelet(machine) && !capi.HasDeletionHook(machine) && cluster != nil && !capi.Paused(cluster)
+}
+
+// needsNoKubelet reports whether the clean-up or the guard kills the pods. machine may be nil.
+func (s *scope) needsNoKubelet(machine *unstructured.Unstructured) bool {
+	if machine == nil {
+		return false
+	}
+	guardKillsPods := s.agentListens && k0smotron.GuardTakesDeletions(machine)
+	return guardKillsPods || k0smotron.CleanUpKillsPods(machine)
+}
+
+// agentReportsDeletion reports whether the Node has an agent that passes its deletion on to the
+// guard. The agent does that only after a request, and the shell tool never does.
+func (s *scope) agentReportsDeletion(ctx context.Context) bool {
+	node := s.node(ctx)
+	if s.reclaim == nil || node == nil || node.NotArmed {
+		return false
+	}
+	agent, err := reclaim.ParseAgentState(node.AgentState)
+	return err == nil && agent.Version != "reclaim-on-match.sh"
 }
 
 // kubeletNeedsTime reports whether the requests of the clearing have ended and the kubelet still needs

@@ -8,7 +8,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/controller/capi"
-	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // releaseLimit is the number of concurrent removals above which infrastructure objects are left to
@@ -18,7 +17,7 @@ const releaseLimit = 5
 // deleteMachine deletes the Machine and its infrastructure object, so that the provider cleans the
 // host.
 //
-// If the clean-up kills the processes of the pods, that happens at once. Otherwise the clean-up
+// If the clean-up or the guard kills the pods, that happens at once. Otherwise the clean-up
 // would stop the kubelet before it has killed them, so the pods first get up to PodKillWait to end.
 func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 	if s.steps.MachineDeletedAt != nil {
@@ -28,8 +27,7 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	cleanUpKillsPods := machine != nil && k0smotron.CleanUpKillsPods(machine)
-	if !cleanUpKillsPods && r.kubeletNeedsTime(s) {
+	if !s.needsNoKubelet(machine) && r.kubeletNeedsTime(s) {
 		return nil
 	}
 	return r.deleteObjects(ctx, s, machine)

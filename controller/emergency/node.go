@@ -7,6 +7,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/failure"
 )
 
@@ -31,25 +32,30 @@ func (r *Reconciler) handleNewNode(ctx context.Context, s *scope) {
 	s.known.triedNotReady = false
 }
 
-// cordon cordons the Node once.
+// cordon cordons the Node once. The annotation tells this cordon from an administrator's, also if the
+// removal is never recorded.
 func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 	if s.steps.CordonedAt != nil {
 		return nil
 	}
 	node := s.node(ctx)
-	if err := ignoreGone(s.child.PatchNode(ctx, s.steps.NodeName, s.steps.NodeUID, childcluster.NodePatch{Unschedulable: new(true)})); err != nil {
+	patch := childcluster.NodePatch{Unschedulable: new(true)}
+	if node == nil || !node.Unschedulable {
+		patch.Annotations = map[string]any{v1alpha1.CordonedAnnotation: "true"}
+	}
+	if err := ignoreGone(s.child.PatchNode(ctx, s.steps.NodeName, s.steps.NodeUID, patch)); err != nil {
 		return fmt.Errorf("cordoning Node %s: %w", s.steps.NodeName, err)
 	}
 	s.steps.CordonedAt = r.doneAt(s, node == nil || node.Unschedulable)
 	return nil
 }
 
-// undoCordon uncordons the Node of a cancelled removal.
-func (r *Reconciler) undoCordon(ctx context.Context, s *scope) error {
+// undoCordon returns the Node of a cancelled removal to service. An administrator's cordon stays.
+func (s *scope) undoCordon(ctx context.Context) error {
 	if !s.onChild() {
 		return nil
 	}
-	return ignoreGone(s.child.PatchNode(ctx, s.steps.NodeName, s.steps.NodeUID, childcluster.NodePatch{Unschedulable: new(false)}))
+	return drain.ReturnToService(ctx, s.child, &childcluster.Node{Name: s.steps.NodeName, UID: s.steps.NodeUID}, false)
 }
 
 // node returns the Node that is being removed from the informer cache, or nil if it is not there.

@@ -33,7 +33,7 @@ func (r *Reconciler) remove(ctx context.Context, s *scope) (ctrl.Result, error) 
 	switch {
 	case errors.Is(err, errCalledOff) && !s.recorded:
 		ctrl.LoggerFrom(ctx).Info("The removal was cancelled before it was recorded", "node", s.steps.NodeName)
-		return ctrl.Result{}, r.undoCordon(ctx, s)
+		return ctrl.Result{}, ignoreGone(s.undoCordon(ctx))
 	case err != nil && !r.completesDespite(ctx, s, err):
 		return ctrl.Result{}, err
 	case wait > 0:
@@ -58,6 +58,7 @@ func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duratio
 		r.deleting.Add(1)
 		defer r.deleting.Add(-1)
 	}
+	s.agentListens = s.agentReportsDeletion(ctx)
 	s.clearing = r.startClearing(ctx, s)
 	wait, err := r.deleteNodeAndMachine(ctx, s)
 	if wait == 0 && err == nil {

@@ -68,7 +68,8 @@ func (r *Reconciler) confirm(ctx context.Context, s *scope, found finding) (bool
 		return false, nil // its watch event is on the way
 	case answered(s.sm.Status.Reclaim, node.UID, request, now.Time):
 		// The Node could not be deleted, and is still cordoned by the removal.
-		if err := r.undoCordon(ctx, &scope{child: s.child, steps: &s.sm.Status.Reclaim.Removal}); err != nil {
+		last := &scope{child: s.child, steps: &s.sm.Status.Reclaim.Removal}
+		if err := ignoreGone(last.undoCordon(ctx)); err != nil {
 			return false, err
 		}
 		return false, clearAnnotations(ctx, s.child, node)

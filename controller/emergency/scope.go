@@ -33,6 +33,8 @@ type scope struct {
 	childErr error
 	// known is the state that is kept between reconciles.
 	known *remembered
+	// agentListens is the result of agentReportsDeletion before the Node is deleted.
+	agentListens bool
 	// clearing is set by removeUrgently; nil unless onChild is true.
 	clearing *clearing
 }

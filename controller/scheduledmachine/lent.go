@@ -43,12 +43,13 @@ func returnToService(ctx context.Context, s *scope) error {
 		return err
 	}
 	recorded := shutdown != nil && shutdown.CordonedNodeUID == live.UID
-	restored := shutdown == nil && live.OutOfService
-	own := live.Cordoned || recorded || restored
-	if !own && !live.OutOfService {
+	marked := recorded || live.Cordoned || live.OutOfService
+	// Package emergency cordons the Node before it has stored the record of the removal.
+	reclaimed := live.Requested && len(s.sm.Spec.KillIfCommands) > 0
+	if !marked || reclaimed {
 		return nil
 	}
-	return drain.ReturnToService(ctx, s.child, live, live.Unschedulable && !own)
+	return drain.ReturnToService(ctx, s.child, live, recorded)
 }
 
 // lentTo returns the value of LentToAnnotation.

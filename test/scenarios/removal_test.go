@@ -56,6 +56,7 @@ func TestReclaim_WaitsUntilRecordIsStored(t *testing.T) {
 // ended before the user's clean-up commands stop the kubelet.
 func TestReclaim_WaitsForContainersOfPodsWithFinalizers(t *testing.T) {
 	withLent(t, `"infrastructureSpec":{"spec":{"customCleanUpCommands":["k0s reset"]}}`, func(t *testing.T, d hostFixture) {
+		d.annotate(d.Machine(), v1alpha1.GuardTakesDeletionsAnnotation, "null")
 		for _, pod := range d.Pods() {
 			d.patch(d.w.Child, pod, `{"metadata":{"finalizers":["batch.kubernetes.io/job-tracking"]}}`)
 		}
