@@ -7,7 +7,7 @@
 // ScheduledMachines with the objects in the cluster. So it also cleans up after a ScheduledMachine
 // that was deleted while the controller was down. What counts is the Node, not the phase: the agent
 // stays as long as the Node is in the cluster, so that the owner can reclaim the machine during a
-// drain.
+// drain. A Machine that has lost its ScheduledMachine keeps its agent, too.
 //
 // During the removal of a machine, this package changes neither its ScheduledMachine nor its Node.
 // The end of the removal enqueues the cluster.

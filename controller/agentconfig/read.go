@@ -31,19 +31,22 @@ func (r *Reconciler) readChild(ctx context.Context, key childcluster.ClusterKey,
 	seen := newObserved(r.ownerID(key), namespaces, nodes, configs)
 	seen.suspended = r.Suspended
 	for _, sm := range siblings {
-		seen.leaveOut(sm)
+		seen.leaveOut(sm.Name, cmp.Or(sm.Status.NodeRef, &v1alpha1.NodeReference{}).Name)
+	}
+	unowned, err := capi.ListUnowned(ctx, r.Client, r.Version, key.Namespace, key.ClusterName())
+	if err != nil {
+		return nil, err
+	}
+	for _, machine := range unowned {
+		seen.leaveOut(machine.GetName(), "")
 	}
 	return seen, nil
 }
 
-// leaveOut hides the Node and ConfigMap of a machine that is configured through another connection.
-// Otherwise this pass would remove its agent.
-func (o *observed) leaveOut(sm *v1alpha1.ScheduledMachine) {
-	names := []string{sm.Name, strings.TrimPrefix(o.configOf[sm.Name], reclaim.ConfigMapName(""))}
-	if sm.Status.NodeRef != nil {
-		names = append(names, sm.Status.NodeRef.Name)
-	}
-	for _, name := range names {
+// leaveOut hides the Node and ConfigMap of a machine that is configured through another connection,
+// or that has lost its ScheduledMachine. Otherwise this pass would remove its agent.
+func (o *observed) leaveOut(machine, node string) {
+	for _, name := range []string{machine, node, strings.TrimPrefix(o.configOf[machine], reclaim.ConfigMapName(""))} {
 		delete(o.nodes, name)
 		delete(o.configs, reclaim.ConfigMapName(name))
 	}

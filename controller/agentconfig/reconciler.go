@@ -128,8 +128,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 }
 
 // Cleanup removes everything of this controller from a child cluster that has no ScheduledMachine
-// any more, if it is connected. After an error, the rest stays until the cluster has a
-// ScheduledMachine again.
+// any more, if it is connected. The hosts of Machines that still exist keep their agents. After an
+// error, the rest stays until the cluster has a ScheduledMachine again.
 func (r *Reconciler) Cleanup(ctx context.Context, key childcluster.ClusterKey) {
 	connection, err := r.Children.Get(key)
 	if err != nil {

@@ -38,6 +38,30 @@ func ListMachines(ctx context.Context, c client.Reader, version Version, namespa
 	return list.Items, nil
 }
 
+// IsAlone reports whether a Machine is lent, and there is no ScheduledMachine with its name. That
+// happens if a finalizer was removed, and for a while during a restore.
+func IsAlone(ctx context.Context, c client.Reader, machine client.Object) bool {
+	return IsLent(machine) && apierrors.IsNotFound(c.Get(ctx, client.ObjectKeyFromObject(machine), &v1alpha1.ScheduledMachine{}, client.UnsafeDisableDeepCopy))
+}
+
+// ListUnowned returns the lent Machines of a Cluster that are alone, or that the ScheduledMachine
+// with their name has not adopted. They must not be modified.
+func ListUnowned(ctx context.Context, c client.Reader, version Version, namespace, clusterName string) ([]*unstructured.Unstructured, error) {
+	machines, err := ListMachines(ctx, c, version, namespace)
+	var unowned []*unstructured.Unstructured
+	sm := &v1alpha1.ScheduledMachine{}
+	for i := range machines {
+		machine := &machines[i]
+		if cluster(machine) != clusterName || !IsLent(machine) {
+			continue
+		}
+		if c.Get(ctx, client.ObjectKeyFromObject(machine), sm, client.UnsafeDisableDeepCopy) != nil || !OwnedBy(machine, sm) {
+			unowned = append(unowned, machine)
+		}
+	}
+	return unowned, err
+}
+
 // DeleteMachine deletes the Machine with that name and UID. It returns nil if that Machine no
 // longer exists.
 func DeleteMachine(ctx context.Context, c client.Writer, version Version, name types.NamespacedName, uid types.UID) error {

@@ -20,6 +20,12 @@ func Restored(machine *unstructured.Unstructured, sm *v1alpha1.ScheduledMachine)
 		cluster(machine) == sm.Spec.ClusterName && metav1.GetControllerOf(machine) == nil
 }
 
+// IsLent reports whether a Machine was created for a ScheduledMachine, which may no longer exist. A
+// user's copy of such a Machine has another name than its label.
+func IsLent(machine metav1.Object) bool {
+	return machine.GetLabels()[v1alpha1.ScheduledMachineLabel] == machine.GetName() && machine.GetAnnotations()[v1alpha1.OwnerUIDAnnotation] != ""
+}
+
 // CreatedTogether reports whether an object was created for the same ScheduledMachine as a restored
 // Machine, or was adopted by this one already. Its template can have changed since then.
 func CreatedTogether(object, machine *unstructured.Unstructured, sm *v1alpha1.ScheduledMachine) bool {

@@ -3,8 +3,9 @@
 // and inline credentials is refused.
 //
 // A Cache owns the connections. Its Reconciler connects a cluster when a ScheduledMachine names it,
-// checks that it answers, and disconnects it when no ScheduledMachine names it any more. "Not
-// connected" is a state with a reason, not a failure, and Get never waits for a child cluster:
+// checks that it answers, and disconnects it when no ScheduledMachine or lent Machine names it any
+// more. "Not connected" is a state with a reason, not a failure, and Get never waits for a child
+// cluster:
 //
 //	connection, err := cache.Get(childcluster.Key(sm)) // err fits a condition: its text is constant for one cause
 //	node, err := connection.Node(ctx, name)            // from memory

@@ -3,10 +3,12 @@ package childcluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -18,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/setup"
 )
 
@@ -46,6 +49,8 @@ const cleanupTimeout = 5 * time.Second
 type Reconciler struct {
 	Client client.Client
 	Cache  *Cache
+	// Version is the version of the Machines that the management cluster serves.
+	Version capi.Version
 	// BeforeDisconnect cleans up a cluster that has no ScheduledMachine any more, before it is
 	// disconnected. It is called once, for at most cleanupTimeout.
 	BeforeDisconnect func(context.Context, ClusterKey)
@@ -61,6 +66,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Watches: []setup.Watch{
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: handler.EnqueueRequestsFromMapFunc(clusterOfMachine),
 				Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}}},
+			{Object: capi.EmptyMachine(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(r.clusterOfLoneMachine)},
 			{Object: &corev1.Secret{}, Handler: handler.EnqueueRequestsFromMapFunc(clusterOfSecret)},
 		},
 		Sources: []source.Source{source.Func(r.enqueueRechecks)},
@@ -77,8 +83,18 @@ func (r *Reconciler) enqueueRechecks(_ context.Context, queue workqueue.TypedRat
 	return nil
 }
 
+// clusterOfMachine also returns the connection that a Machine needs if its ScheduledMachine, and so
+// its spec.kubeconfigSecretRef, is gone.
 func clusterOfMachine(_ context.Context, o client.Object) []reconcile.Request {
-	return []reconcile.Request{{NamespacedName: types.NamespacedName(Key(o.(*v1alpha1.ScheduledMachine)))}}
+	key := Key(o.(*v1alpha1.ScheduledMachine))
+	return []reconcile.Request{{NamespacedName: types.NamespacedName(key)}, {NamespacedName: types.NamespacedName{Namespace: key.Namespace, Name: key.ClusterName()}}}
+}
+
+func (r *Reconciler) clusterOfLoneMachine(ctx context.Context, machine client.Object) []reconcile.Request {
+	if !capi.IsAlone(ctx, r.Client, machine) {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: machine.GetNamespace(), Name: machine.GetLabels()[capi.ClusterNameLabel]}}}
 }
 
 func clusterOfSecret(_ context.Context, o client.Object) []reconcile.Request {
@@ -90,17 +106,18 @@ func clusterOfSecret(_ context.Context, o client.Object) []reconcile.Request {
 }
 
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=list;watch
+// +kubebuilder:rbac:groups=cluster.x-k8s.io,resources=machines,verbs=list;watch
 // +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines,verbs=list;watch
 
 // Reconcile connects, checks or disconnects one child cluster. An unreachable cluster is a state,
 // not an error.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	key := ClusterKey(req.NamespacedName)
-	machines, err := MachinesOf(ctx, r.Client, key)
+	needed, err := r.isNeeded(ctx, key)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	if len(machines) == 0 {
+	if !needed {
 		r.disconnect(ctx, key)
 		return ctrl.Result{}, nil
 	}
@@ -114,6 +131,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		r.Cache.notifyConnection(key)
 	}
 	return ctrl.Result{RequeueAfter: nextCheck(connection, err)}, nil
+}
+
+// isNeeded reports whether a ScheduledMachine uses the connection, or a Machine that has lost its own.
+func (r *Reconciler) isNeeded(ctx context.Context, key ClusterKey) (bool, error) {
+	scheduled, err := MachinesOf(ctx, r.Client, key)
+	if err != nil || len(scheduled) > 0 || key.Name != key.ClusterName() {
+		return len(scheduled) > 0, err
+	}
+	machines, err := capi.ListUnowned(ctx, r.Client, r.Version, key.Namespace, key.Name)
+	return slices.ContainsFunc(machines, func(m *unstructured.Unstructured) bool { return capi.IsAlone(ctx, r.Client, m) }), err
 }
 
 func nextCheck(connection *Connection, err error) time.Duration {

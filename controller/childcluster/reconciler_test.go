@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
 const (
@@ -65,7 +66,7 @@ func newFixture(t testing.TB, objects ...client.Object) *fixture {
 	t.Helper()
 	f := &fixture{}
 	c := management(t, objects...)
-	f.Reconciler = &Reconciler{Client: c, Cache: NewCache(c, logr.Discard()), BeforeDisconnect: func(context.Context, ClusterKey) { f.cleanups++ }}
+	f.Reconciler = &Reconciler{Client: c, Version: capi.V1Beta2, Cache: NewCache(c, logr.Discard()), BeforeDisconnect: func(context.Context, ClusterKey) { f.cleanups++ }}
 	t.Cleanup(f.Cache.Close)
 	return f
 }
@@ -106,6 +107,20 @@ func TestReconcile_ConnectsAndDisconnects(t *testing.T) {
 	require.Zero(t, f.reconcile(t, "child"))
 	require.Equal(t, 1, f.cleanups)
 	requireGone(t, server)
+}
+
+func TestReconcile_ConnectsForAMachineWithoutScheduledMachine(t *testing.T) {
+	server, sm := newAPIServer(t, node("ws-1")), scheduled("ws-1", "child")
+	sm.UID = "sm-1"
+	machine := capi.Machine(sm, capi.V1Beta2)
+	f := newFixture(t, machine, secretFor("child", server.kubeconfig(t)))
+	require.Equal(t, []ctrl.Request{{NamespacedName: types.NamespacedName(keyOf("child"))}}, f.clusterOfLoneMachine(t.Context(), machine))
+	require.Equal(t, checkInterval, f.reconcile(t, "child"))
+	require.Zero(t, f.reconcile(t, "other"))
+
+	require.NoError(t, f.Client.Delete(t.Context(), machine))
+	require.Zero(t, f.reconcile(t, "child"))
+	require.Equal(t, 1, f.cleanups)
 }
 
 func TestReconcile_RefusalHasConstantTextAndReason(t *testing.T) {

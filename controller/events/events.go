@@ -107,6 +107,11 @@ func Adopted(to events.EventRecorder, sm *v1alpha1.ScheduledMachine) {
 		"Machine "+sm.Name+" was restored or moved together with this ScheduledMachine, which owns it again")
 }
 
+// Alone records what a Machine without a ScheduledMachine waits for.
+func Alone(to events.EventRecorder, machine *corev1.ObjectReference, reason, note string) {
+	record(to, machine, corev1.EventTypeWarning, reason, note)
+}
+
 // AlreadyRunning records that the condition AgentReady has a new list of programs that were already
 // running when their entry was added to spec.killIfCommands. Either condition may be nil.
 func AlreadyRunning(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, was, is *metav1.Condition) {
@@ -130,5 +135,9 @@ func Regarding(sm *v1alpha1.ScheduledMachine) *corev1.ObjectReference {
 }
 
 func send(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, kind, reason, note string) {
-	to.Eventf(Regarding(sm), nil, kind, reason, "Reconcile", "%s", strings.ToValidUTF8(note[:min(len(note), noteLimit)], ""))
+	record(to, Regarding(sm), kind, reason, note)
+}
+
+func record(to events.EventRecorder, regarding *corev1.ObjectReference, kind, reason, note string) {
+	to.Eventf(regarding, nil, kind, reason, "Reconcile", "%s", strings.ToValidUTF8(note[:min(len(note), noteLimit)], ""))
 }

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/metrics"
 )
 
 // clients is the manager's client, whose writes of ScheduledMachines go through a second client with
@@ -25,7 +26,7 @@ type clients struct {
 	providers cache.Cache
 }
 
-func newClients(mgr ctrl.Manager, o Options) (clients, error) {
+func newClients(mgr ctrl.Manager, counted *metrics.Metrics, o Options) (clients, error) {
 	consistent, err := client.New(mgr.GetConfig(), client.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), Log: mgr.GetLogger(),
 		Cache: &client.CacheOptions{Reader: mgr.GetCache(), EnableReadYourWritesConsistency: new(true)},
@@ -36,6 +37,7 @@ func newClients(mgr ctrl.Manager, o Options) (clients, error) {
 	providers, err := cache.New(mgr.GetConfig(), cache.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(),
 		DefaultNamespaces: watched(o.Namespace), DefaultTransform: cache.TransformStripManagedFields(),
+		DefaultWatchErrorHandler: counted.WatchErrorHandler(),
 	})
 	if err != nil {
 		return clients{}, fmt.Errorf("creating the cache for schedule providers: %w", err)

@@ -2,7 +2,6 @@ package manager
 
 import (
 	"context"
-	"time"
 
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,24 +12,13 @@ import (
 	"5spot.finos.org/node-reclaim/controller/metrics"
 )
 
-// addMetrics registers the controller's metrics.
-func addMetrics(mgr ctrl.Manager, children *childcluster.Cache, o Options) (*metrics.Metrics, error) {
-	counted, err := metrics.New(ctrlmetrics.Registry, time.Now)
-	if err != nil {
-		return nil, err
-	}
-	return counted, metrics.RegisterState(ctrlmetrics.Registry, metrics.Sources{
+// addStateMetrics registers the metrics that are read from the informer caches.
+func addStateMetrics(mgr ctrl.Manager, children *childcluster.Cache, o Options) error {
+	return metrics.RegisterState(ctrlmetrics.Registry, metrics.Sources{
 		Machines:  func() []metrics.Machine { return machines(mgr.GetClient(), children) },
 		Children:  children.Count,
 		Suspended: o.SuspendEject,
-		Leader: func() bool {
-			select {
-			case <-mgr.Elected():
-				return true
-			default:
-				return false
-			}
-		},
+		Leader:    func() bool { return acts(mgr) },
 	})
 }
 

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/config"
+	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
@@ -45,18 +46,21 @@ func Run(ctx context.Context, cluster *rest.Config, o Options) error {
 	if o.Namespace != "" {
 		logger.Info("Watching one namespace", "namespace", o.Namespace)
 	}
-	mgr, err := newManager(ctx, cluster, o)
+	counted, err := metrics.New(ctrlmetrics.Registry, time.Now)
+	if err != nil {
+		return err
+	}
+	mgr, err := newManager(ctx, cluster, counted, o)
 	if err != nil {
 		return fmt.Errorf("connecting to the management cluster: %w", err)
 	}
 	children := childcluster.NewCache(mgr.GetClient(), logger)
 	children.Live = mgr.GetAPIReader()
 	defer children.Close()
-	counted, err := addMetrics(mgr, children, o)
-	if err != nil {
+	if err := addStateMetrics(mgr, children, o); err != nil {
 		return err
 	}
-	management, err := newClients(mgr, o)
+	management, err := newClients(mgr, counted, o)
 	if err != nil {
 		return err
 	}
@@ -93,7 +97,7 @@ func clientConfig(cluster *rest.Config) *rest.Config {
 	return cluster
 }
 
-func newManager(ctx context.Context, cluster *rest.Config, o Options) (ctrl.Manager, error) {
+func newManager(ctx context.Context, cluster *rest.Config, counted *metrics.Metrics, o Options) (ctrl.Manager, error) {
 	scheme := runtime.NewScheme()
 	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(scheme))
@@ -112,8 +116,9 @@ func newManager(ctx context.Context, cluster *rest.Config, o Options) (ctrl.Mana
 		// The queues of a standby replica are filled, so that it can take over at once.
 		Controller: config.Controller{EnableWarmup: new(true)},
 		Cache: cache.Options{
-			DefaultNamespaces: watched(o.Namespace),
-			DefaultTransform:  cache.TransformStripManagedFields(), // unused, and half the size of an object
+			DefaultNamespaces:        watched(o.Namespace),
+			DefaultWatchErrorHandler: counted.WatchErrorHandler(),
+			DefaultTransform:         cache.TransformStripManagedFields(), // unused, and half the size of an object
 			ByObject: map[client.Object]cache.ByObject{
 				&corev1.Secret{}: {Field: fields.OneTermEqualSelector("type", childcluster.SecretType), Transform: jointoken.StripSecret},
 			},
@@ -159,7 +164,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 		Events: mgr.GetEventRecorder("5spot-controller"), Metrics: counted, SSH: hostprobe.SSH, Listens: hostprobe.Listens, SendUDP: hostprobe.SendUDP,
 	}, o)
 	connections := &childcluster.Reconciler{
-		Client: mgr.GetClient(), Cache: children, Wrap: counted.Reconciler,
+		Client: mgr.GetClient(), Cache: children, Version: version, Wrap: counted.Reconciler,
 		BeforeDisconnect: func(ctx context.Context, key childcluster.ClusterKey) {
 			if acts(mgr) {
 				reconcilers.Agents.Cleanup(ctx, key)

@@ -91,5 +91,6 @@ func Wire(p Parts, o Options) Reconcilers {
 func (r Reconcilers) Controllers() []setup.Controller {
 	return []setup.Controller{
 		r.Emergencies.Controller(), r.Orphans.Controller(), r.Machines.Controller(), r.Fleets.Controller(), r.Agents.Controller(), r.Tokens.Controller(),
+		r.Machines.AloneController(),
 	}
 }

@@ -68,7 +68,7 @@ func waitBuckets() []float64 {
 func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error) {
 	m := &Metrics{
 		reconciles:   counter("reconciles_total", "Completed reconciles by controller and result. Deprecated: use controller_runtime_reconcile_total.", "controller", "result"),
-		errors:       counter("errors_total", "Reconcile errors by controller and kind.", "controller", "kind"),
+		errors:       counter("errors_total", "Reconcile errors by controller and kind. Failed watches of the management cluster have the controller informers.", "controller", "kind"),
 		replacements: counter("replacements_total", "Broken Machines that were removed, by reason: NodeNotReady, AgentNotArmed or AddressInUse.", "reason"),
 		evaluations: counter("schedule_evaluations_total",
 			"Evaluated schedules by result: active, inactive or invalid.", "result"),

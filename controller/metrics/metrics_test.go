@@ -3,6 +3,7 @@ package metrics_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	toolscache "k8s.io/client-go/tools/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -223,4 +225,20 @@ func TestRegisterState_CountsBlockedMachinesByReason(t *testing.T) {
 		}
 	}
 	require.Equal(t, map[string]float64{"DiskPressure": 1, "Refused": 1, "Other": 1}, counts)
+}
+
+func TestWatchErrorHandler_CountsADeniedWatchFromZero(t *testing.T) {
+	m, registry := newMetrics(t, time.Now)
+	handle := m.WatchErrorHandler()
+	reflector := toolscache.NewReflector(&toolscache.ListWatch{}, &v1alpha1.ScheduledMachine{}, nil, 0)
+	handle(t.Context(), reflector, fmt.Errorf("failed to list: %w", apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no role"))))
+	expect(t, registry, "fivespot_errors_total", `
+		# HELP fivespot_errors_total Reconcile errors by controller and kind. Failed watches of the management cluster have the controller informers.
+		# TYPE fivespot_errors_total counter
+		fivespot_errors_total{controller="informers",kind="conflict"} 0
+		fivespot_errors_total{controller="informers",kind="invalid"} 0
+		fivespot_errors_total{controller="informers",kind="other"} 0
+		fivespot_errors_total{controller="informers",kind="permission"} 1
+		fivespot_errors_total{controller="informers",kind="timeout"} 0
+		fivespot_errors_total{controller="informers",kind="unreachable"} 0`)
 }

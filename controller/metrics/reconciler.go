@@ -9,15 +9,14 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	utilnet "k8s.io/apimachinery/pkg/util/net"
+	toolscache "k8s.io/client-go/tools/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 // Reconciler wraps a reconciler to count its results and errors and to find stuck reconciles.
 func (m *Metrics) Reconciler(controller string, inner reconcile.Reconciler) reconcile.Reconciler {
-	for _, kind := range []string{"conflict", "permission", "invalid", "timeout", "unreachable", "other"} {
-		m.errors.WithLabelValues(controller, kind)
-	}
+	m.zeroErrors(controller)
 	return reconcile.Func(func(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 		defer m.running.begin()()
 		result, err := inner.Reconcile(ctx, request)
@@ -27,6 +26,23 @@ func (m *Metrics) Reconciler(controller string, inner reconcile.Reconciler) reco
 		}
 		return result, err
 	})
+}
+
+// WatchErrorHandler returns a handler that logs and counts the failed lists and watches of informers.
+// An informer that is denied them delivers no events, so no reconcile runs that could fail.
+func (m *Metrics) WatchErrorHandler() toolscache.WatchErrorHandlerWithContext {
+	const controller = "informers"
+	m.zeroErrors(controller)
+	return func(ctx context.Context, reflector *toolscache.Reflector, err error) {
+		m.errors.WithLabelValues(controller, kindOf(err)).Inc()
+		toolscache.DefaultWatchErrorHandler(ctx, reflector, err)
+	}
+}
+
+func (m *Metrics) zeroErrors(controller string) {
+	for _, kind := range []string{"conflict", "permission", "invalid", "timeout", "unreachable", "other"} {
+		m.errors.WithLabelValues(controller, kind)
+	}
 }
 
 func resultOf(result ctrl.Result, err error) string {

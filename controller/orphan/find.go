@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -60,7 +61,7 @@ func (r *Reconciler) findOrphans(ctx context.Context, key childcluster.ClusterKe
 	byNode, orphans := capi.ByNode(machines), map[types.UID]*orphan{}
 	for _, node := range nodes {
 		lentElsewhere := node.LentTo != "" && node.LentTo != key.Namespace+"/"+key.ClusterName()
-		if byNode[node.Name] != nil || lentElsewhere {
+		if lentElsewhere || r.isClaimed(ctx, node, byNode[node.Name]) {
 			continue
 		}
 		presumed := r.presumedOwner(ctx, key, node)
@@ -76,6 +77,13 @@ func (r *Reconciler) findOrphans(ctx context.Context, key childcluster.ClusterKe
 		}
 	}
 	return orphans, nil
+}
+
+// isClaimed reports whether a Node is left to its Machines. Without a ScheduledMachine, package
+// emergency does not handle the agent's request, so this package does.
+func (r *Reconciler) isClaimed(ctx context.Context, node *childcluster.Node, machines []unstructured.Unstructured) bool {
+	agentRequests := node.Requested && node.AgentLabel == reclaim.LabelAgentEnabled
+	return slices.ContainsFunc(machines, func(m unstructured.Unstructured) bool { return !agentRequests || !capi.IsAlone(ctx, r.Client, &m) })
 }
 
 // ownerOf returns the ScheduledMachine without a Machine that has the Node's name, or whose last Node

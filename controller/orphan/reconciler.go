@@ -7,6 +7,8 @@
 //	Machine was deleted, and has registered again at boot
 //	has only its marks: a restored backup lacks the Machine        five minutes after an announcement
 //
+// A Node whose Machine has no ScheduledMachine is deleted here only if it requests that.
+//
 // A Node that package emergency is removing is left to it for up to ten seconds.
 //
 // A Node can forge the annotation and the label by which it counts as lent, so nothing but that Node

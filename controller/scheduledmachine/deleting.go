@@ -1,24 +1,29 @@
 package scheduledmachine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/drain"
+	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // stuckCheckInterval is the interval at which a stuck deletion is checked. The infrastructure
 // object is not watched.
 const stuckCheckInterval = 30 * time.Second
 
-// awaitDeletion returns why a deleted Machine still exists.
+// awaitDeletion returns why a deleted Machine still exists, and frees a host that the provider does
+// not clean.
 func (r *Reconciler) awaitDeletion(ctx context.Context, s *scope) (wait, error) {
 	infrastructure, err := capi.GetStuckInfrastructure(ctx, r.Live, s.sm, s.machine, s.now)
 	if err != nil {
@@ -29,7 +34,31 @@ func (r *Reconciler) awaitDeletion(ctx context.Context, s *scope) (wait, error) 
 	if s.reached(until) {
 		until = s.after(stuckCheckInterval)
 	}
+	if holdup.Reason == v1alpha1.ReasonInfrastructureStuck && s.node != nil && !s.node.Deleted && !s.paused() {
+		if err := r.deleteStuckNode(ctx, s); err != nil { // the holdup is still reported
+			ctrl.LoggerFrom(ctx).Error(err, "Deleting the Node of a stuck Machine failed", "node", s.node.Name)
+		}
+	}
 	return wait{reason: holdup.Reason, message: holdup.Message, until: until}, nil
+}
+
+// deleteStuckNode deletes the Node, so that the guard cleans the host without SSH. A kubelet first
+// gets time to unmount its volumes. A silent Node with volumes stays until its host is known to be off.
+func (r *Reconciler) deleteStuckNode(ctx context.Context, s *scope) error {
+	if s.node.UsesVolumes() && !s.node.OutOfService {
+		s.beginShutdown()
+		if s.node.Silent {
+			_, err := r.releasePods(ctx, s)
+			return err
+		}
+		shutdown := s.sm.Status.Shutdown
+		shutdown.DrainedAt = cmp.Or(shutdown.DrainedAt, new(times.Micro(s.now)))
+		if !s.reached(shutdown.DrainedAt.Add(unmountTimeout)) {
+			return errors.Join(r.cordon(ctx, s), drain.DeletePodsWithVolumes(ctx, s.child, s.node))
+		}
+	}
+	_, _ = markRemainingPods(ctx, s) // it only logs its errors
+	return s.child.DeleteNode(ctx, s.node.Name, s.node.UID)
 }
 
 // awaitPreviousMachine is awaitDeletion for a machine that is due.

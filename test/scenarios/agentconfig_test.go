@@ -79,9 +79,11 @@ func TestAgentConfig_RemovedIfMachineWasDeletedDuringOutage(t *testing.T) {
 		d.w.StopController()
 		d.patch(d.w.Management, d.SM(), `{"metadata":{"finalizers":null}}`)
 		d.delete()
+		require.NoError(t, d.w.Management.Delete(t.Context(), d.Machine().DeepCopy()))
+		d.await("the Machine is gone", func() bool { return d.Machine() == nil })
+		require.NotNil(t, d.AgentConfig())
 		d.w.StartController(sim.Flags{})
-		d.awaitAgentRemoved()
-		d.staysIn()
+		d.awaitOut("")
 		require.NotNil(t, d.other("ws-3").AgentConfig(), "the ConfigMap of another management cluster")
 	})
 }

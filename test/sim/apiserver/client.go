@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -188,4 +189,12 @@ func (s subresource) Update(ctx context.Context, object client.Object, _ ...clie
 
 func (s subresource) Patch(ctx context.Context, object client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
 	return s.client.patch(ctx, object, patch, s.name)
+}
+
+// RESTMapper knows the infrastructure kind of the simulated Machines.
+func (c *Client) RESTMapper() meta.RESTMapper {
+	version := schema.GroupVersion{Group: "infrastructure.cluster.x-k8s.io", Version: "v1beta1"}
+	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{version})
+	mapper.Add(version.WithKind("RemoteMachine"), meta.RESTScopeNamespace)
+	return mapper
 }

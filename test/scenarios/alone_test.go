@@ -1,0 +1,160 @@
+package scenarios
+
+import (
+	"cmp"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+// forceDelete deletes the ScheduledMachine, and leaves its Machine.
+func (d hostFixture) forceDelete() {
+	d.w.StopController()
+	d.patch(d.w.Management, d.SM(), `{"metadata":{"finalizers":null}}`)
+	d.delete()
+	d.w.StartController(sim.Flags{})
+}
+
+func (d hostFixture) staysLent(limit time.Duration) {
+	d.t.Helper()
+	d.w.Always(d.Name+" keeps its pods and its agent", limit, func() bool {
+		return !d.machineDeleted() && d.Schedulable() && d.Containers() == d.Capacity && d.Armed()
+	})
+}
+
+func TestMachineAlone_KeepsItsAgentAndIsDrainedAfterAnHour(t *testing.T) {
+	for name, spec := range map[string]string{"named like the Machine": "", "with the host's name": specHostname} {
+		t.Run(name, func(t *testing.T) {
+			withLent(t, spec, func(t *testing.T, d hostFixture) {
+				d.blockEvictions()
+				d.forceDelete()
+				d.staysLent(59 * time.Minute)
+				require.NotEmpty(t, d.Events()[v1alpha1.ReasonScheduledMachineGone])
+				d.w.Pass(3 * time.Minute)
+				require.True(t, d.Node().Spec.Unschedulable)
+				require.Equal(t, d.Capacity, d.Containers(), "the PodDisruptionBudget counts")
+				require.True(t, d.Armed())
+				d.allowEvictions()
+				d.awaitOut("")
+			})
+		})
+	}
+}
+
+func TestMachineAlone_RequestIsHeard(t *testing.T) {
+	for name, spec := range map[string]string{"named like the Machine": "", "with the host's name": specHostname} {
+		t.Run(name, func(t *testing.T) {
+			withLent(t, spec, func(_ *testing.T, d hostFixture) {
+				d.forceDelete()
+				d.w.Pass(time.Minute)
+				d.Start(sim.Program)
+				d.w.Await("Node and pods are gone", time.Second, func() bool { return d.nodeGone() && d.Containers() == 0 })
+				d.awaitOut("")
+			})
+		})
+	}
+}
+
+func TestMachineAlone_OtherMachinesStay(t *testing.T) {
+	eachLent(t, specNoAgent, map[string]string{
+		"without the annotation": `{"metadata":{"annotations":{"` + v1alpha1.OwnerUIDAnnotation + `":null}}}`,
+		"without the label":      `{"metadata":{"labels":{"` + v1alpha1.ScheduledMachineLabel + `":null}}}`,
+		"a copy of a Machine":    `{"metadata":{"labels":{"` + v1alpha1.ScheduledMachineLabel + `":"ws-2"}}}`,
+	}, func(_ *testing.T, permanent hostFixture, patch string) {
+		lent := permanent.other("ws-2").add("")
+		lent.AwaitLent(5 * time.Minute)
+		permanent.forceDelete()
+		permanent.patch(permanent.w.Management, permanent.Machine(), patch)
+		lent.forceDelete()
+		lent.w.Pass(time.Hour)
+		lent.awaitOut("")
+		permanent.staysIn()
+	})
+}
+
+func TestMachineAlone_WaitsWhileItsClusterIsPaused(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
+		d.patch(d.w.Management, d.w.Cluster(), `{"spec":{"paused":true}}`)
+		d.forceDelete()
+		d.staysLent(3 * time.Hour)
+		d.patch(d.w.Management, d.w.Cluster(), `{"spec":{"paused":false}}`)
+		d.awaitOut("")
+	})
+}
+
+func TestMachineAlone_IsAdoptedAfterASlowRestore(t *testing.T) {
+	eachLent(t, "", map[string]time.Duration{"within the hour": 50 * time.Minute, "during the drain": 62 * time.Minute},
+		func(t *testing.T, d hostFixture, delay time.Duration) {
+			machine := d.Machine().GetUID()
+			d.blockEvictions()
+			d.forceDelete()
+			d.w.Pass(delay)
+			d.add("").AwaitLent(time.Minute)
+			d.staysLent(2 * time.Hour)
+			require.Equal(t, machine, d.Machine().GetUID())
+		})
+}
+
+func TestMachineAlone_WaitsForASilentHostWithVolumes(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
+		d.runJobPod("writer", claimedDisk)
+		d.forceDelete()
+		d.PowerOff()
+		d.w.Pass(2 * time.Hour)
+		require.False(t, d.machineDeleted() || childcluster.NodeOf(d.Node()).OutOfService)
+
+		command := regexp.MustCompile(`annotate --overwrite machine ws-1 (\S+)=(\S+)`).FindStringSubmatch(d.Events()[v1alpha1.ReasonHostAway][0])
+		d.annotate(d.Machine(), command[1], `"`+command[2]+`"`)
+		d.await("the volume is released", func() bool { return childcluster.NodeOf(d.Node()).OutOfService })
+		d.PowerOn()
+		d.w.Pass(2 * time.Minute)
+		d.awaitOut("")
+	})
+}
+
+// blockCleanUp keeps the provider from cleaning the host, as a deleted SSH Secret does.
+func (d hostFixture) blockCleanUp() {
+	d.Break(sim.NoLogin)
+	d.patch(d.w.Management, d.RemoteMachine(), `{"metadata":{"finalizers":["example.org/needs-the-secret"]}}`)
+}
+
+func TestStuckDeletion_DeletesTheNodeSoThatTheGuardCleansTheHost(t *testing.T) {
+	eachLent(t, specNoGrace, map[string]func(hostFixture){
+		"the schedule closes": func(d hostFixture) { d.spec(specClosed) },
+		"the Machine is deleted, with a volume": func(d hostFixture) {
+			d.runJobPod("writer", claimedDisk)
+			require.NoError(d.t, d.w.Management.Delete(d.t.Context(), d.Machine().DeepCopy()))
+		},
+	}, func(t *testing.T, d hostFixture, leave func(hostFixture)) {
+		d.blockCleanUp()
+		leave(d)
+		var last *corev1.Node
+		d.w.Await("the Node is gone", 4*time.Minute, func() bool {
+			last = cmp.Or(d.Node(), last)
+			return d.nodeGone()
+		})
+		require.Empty(t, last.Status.VolumesInUse)
+		d.await("the host is clean", d.Clean)
+		d.awaitCondition("ShuttingDown=True/InfrastructureStuck", "")
+	})
+}
+
+func TestStuckDeletion_KeepsASilentNodeWithVolumes(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
+		d.runJobPod("writer", claimedDisk)
+		d.blockCleanUp()
+		d.Sleep()
+		require.NoError(t, d.w.Management.Delete(t.Context(), d.Machine().DeepCopy()))
+		d.w.Always("the Node keeps its volume", time.Hour, func() bool { return !d.nodeGone() && !childcluster.NodeOf(d.Node()).OutOfService })
+		d.awaitCondition("ShuttingDown=True/InfrastructureStuck", "")
+		d.annotate(d.SM(), v1alpha1.HostOffAnnotation, `"`+childcluster.NodeOf(d.Node()).Since.UTC().Format(time.RFC3339)+`"`)
+		d.await("the Node is gone", d.nodeGone)
+	})
+}
