@@ -128,7 +128,7 @@ func TestBroad_ListsFirstEntries(t *testing.T) {
 }
 
 func TestNewList_ResultParses(t *testing.T) {
-	for _, entry := range []string{"java", `back\slash "quoted"`, "tab\there", "\x1b[31m", "ünïcode", strings.Repeat("x", 256), "# no comment", "/opt/a b/"} {
+	for _, entry := range []string{"java", `back\slash "quoted"`, "tab\there", "\x1bc", "ünïcode", strings.Repeat("x", 256), "# no comment", "/opt/a b/"} {
 		l, err := newList(machineNamed("ws-1", entry))
 		require.NoError(t, err)
 		require.Empty(t, l.faults)

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,13 +47,27 @@ func TestHoldAnnotation_IsReadWhole(t *testing.T) {
 	require.NotZero(t, count)
 }
 
+// configBefore2 returns the configuration that releases before 2.0.0 wrote. They did not compare a plain
+// entry with a space with the command name.
+func configBefore2(sm *v1alpha1.ScheduledMachine) reclaim.Config {
+	c := reclaim.ConfigFor(sm.Spec.KillIfCommands)
+	c.MatchCommands = slices.DeleteFunc(c.MatchCommands, func(name string) bool {
+		return strings.Contains(name, " ") && slices.Contains(c.MatchArgvSubstrings, name)
+	})
+	return c
+}
+
 func TestMachine_StillBelongsToItsScheduledMachine(t *testing.T) {
 	eachWith(t, "Machine", func(t *testing.T, all objects, sm *v1alpha1.ScheduledMachine) {
 		machine := all["Machine"]
 		node, _ := capi.NodeRef(machine)
 		require.Equal(t, sm.Status.NodeRef.Name, node)
 		require.Equal(t, k0smotron.UsesSystemHostname(sm), k0smotron.KeepsHostname(sm, machine))
-		require.False(t, k0smotron.JoinCheckOutdated(sm, machine))
+		if check, known := machine.GetAnnotations()[v1alpha1.JoinCheckAnnotation]; known {
+			before, now := configBefore2(sm).Hash(), reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash()
+			require.Equal(t, before != now, k0smotron.JoinCheckOutdated(sm, machine))
+			require.Contains(t, check, before)
+		}
 		require.Subset(t, machine.GetLabels(), capi.Machine(sm, capi.V1Beta2).GetLabels())
 		require.True(t, capi.OwnedBy(machine, sm))
 
@@ -76,7 +92,7 @@ func TestNodeAnnotations_AreReadWhole(t *testing.T) {
 		state, err := reclaim.ParseAgentState(text)
 		require.NoError(t, err)
 		requireSameJSON(t, text, state, "rung") // the former name of mode, which is only displayed
-		require.Equal(t, reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash(), state.ConfigHash)
+		require.Equal(t, configBefore2(sm).Hash(), state.ConfigHash)
 
 		request, requested := reclaim.RequestFrom(annotations, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC))
 		require.Equal(t, sm.Status.Reclaim != nil, requested)
@@ -95,7 +111,7 @@ func TestAgentConfig_HasTheValuesOfTheSpec(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		got, err := config.Read(file, func(reclaim.Config) error { return nil })
 		require.NoError(t, err)
-		require.Equal(t, reclaim.ConfigFor(sm.Spec.KillIfCommands), got.Config)
+		require.Equal(t, configBefore2(sm), got.Config)
 		require.Equal(t, sm.Spec.LendWhileLocked, got.LendWhileLocked)
 		require.False(t, got.Own)
 	})
