@@ -9,4 +9,11 @@ const (
 	// SkippedChecksAnnotation is on the Machine and its bootstrap object; it lists the checks that the
 	// host skips before it joins, because they do not apply to its cluster. The controller sets it.
 	SkippedChecksAnnotation = "5spot.finos.org/skipped-checks"
+	// HostKeyAnnotation on a ScheduledMachine is the SSH host key that its host must prove before it
+	// joins. The first successful join records "ADDRESS TYPE FINGERPRINT", which applies at that address
+	// only. An operator can also give a public key, which applies at every address. On the Machine, it is
+	// the key that the host has proved when the Machine was created.
+	HostKeyAnnotation = "5spot.finos.org/host-key"
+	// KubeletPortAnnotation is on the Machine; it is the source of status.lastKubeletPort.
+	KubeletPortAnnotation = "5spot.finos.org/kubelet-port"
 )

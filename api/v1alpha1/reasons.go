@@ -54,6 +54,8 @@ const (
 	// ReasonNoIsolation: the machine has an owner, and spec.hostIsolation cannot hold with its provider
 	// or with the child cluster's network plugin.
 	ReasonNoIsolation = "NoIsolation"
+	// ReasonHostKeyMismatch: the host answers over SSH, and does not prove the key in HostKeyAnnotation.
+	ReasonHostKeyMismatch = "HostKeyMismatch"
 	// ReasonKindNotServed: the management cluster does not serve the kind of spec.bootstrapSpec or
 	// spec.infrastructureSpec.
 	ReasonKindNotServed = "KindNotServed"
@@ -238,6 +240,7 @@ const (
 // is also one of them: the machine has no Node, or its Node may belong to another machine.
 const (
 	// ReasonInvalidEntry: an entry of spec.killIfCommands is invalid. The agent uses the others.
+	// Also a reason of Stalled: a machine with a pattern or a list in one entry does not join.
 	ReasonInvalidEntry = "InvalidEntry"
 	// ReasonNotOurs: another controller manages the agent of the Node.
 	ReasonNotOurs = "NotOurs"

@@ -15,7 +15,19 @@ import (
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
-const sshPort = 22
+const (
+	sshPort = 22
+	noPort  = "none"
+)
+
+// KubeletPort returns status.lastKubeletPort for a loan with the current spec. If k0s has its own
+// network, a program that listens at the host's address is not this machine's kubelet.
+func KubeletPort(sm *v1alpha1.ScheduledMachine) string {
+	if k0smotron.HasOwnNetwork(sm) {
+		return noPort
+	}
+	return k0smotron.KubeletPort(sm)
+}
 
 // Listens reports whether a TCP port accepts a connection within a second after the lookup of its host.
 func Listens(ctx context.Context, address string) bool {
@@ -29,9 +41,8 @@ func Listens(ctx context.Context, address string) bool {
 // NotClean returns the reason and message of the condition HostNotClean for a host whose Machine is
 // gone, or "" if there is no sign of a failed clean-up. k0smotron only logs such a failure.
 //
-// The kubelet's port is not probed if SSH has another port than 22, because the address may then be
-// that of a gateway. Nor is it probed if k0s has its own network, because a program that listens at
-// the host's address is then not this machine's kubelet.
+// The kubelet's port is status.lastKubeletPort, because the spec may have changed since the loan. It is
+// not probed if SSH has another port than 22, because the address may then be that of a gateway.
 func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (reason, message string) {
 	infrastructure, err := capi.InfrastructureOf(sm, nil)
 	if err != nil || h.Probe == nil {
@@ -39,13 +50,13 @@ func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (rea
 	}
 	host, port, ok := k0smotron.SSHAddress(infrastructure)
 	address := net.JoinHostPort(host, strconv.Itoa(port))
-	kubeletAtHost := port == sshPort && !k0smotron.HasOwnNetwork(sm)
+	kubeletAtHost := port == sshPort && sm.Status.LastKubeletPort != noPort
 	switch {
 	case !ok:
 	case !h.Probe(ctx, address):
 		return v1alpha1.ReasonHostSilent, fmt.Sprintf("Host %s does not answer over SSH, so k0s may still be on it: "+
 			"switch it on, or correct its address in spec.infrastructureSpec", address)
-	case h.Kubelet != nil && kubeletAtHost && h.Kubelet(ctx, net.JoinHostPort(host, k0smotron.KubeletPort(sm))):
+	case h.Kubelet != nil && kubeletAtHost && h.Kubelet(ctx, net.JoinHostPort(host, sm.Status.LastKubeletPort)):
 		return v1alpha1.ReasonKubeletRuns, fmt.Sprintf("A kubelet still runs on host %s after its clean-up: "+
 			"if that lasts for minutes, check k0smotron's log for SSH errors. The kubelet may also be the owner's own, or belong to another loan. "+
 			"Ask the owner before you reset k0s, which deletes all its data. See docs/on-call.md#kubeletruns", host)

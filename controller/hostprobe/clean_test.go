@@ -1,10 +1,13 @@
 package hostprobe
 
 import (
+	"context"
 	"net"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
 func TestListens(t *testing.T) {
@@ -13,4 +16,17 @@ func TestListens(t *testing.T) {
 	require.True(t, Listens(t.Context(), listener.Addr().String()))
 	require.NoError(t, listener.Close())
 	require.False(t, Listens(t.Context(), listener.Addr().String()))
+}
+
+// Behind a gateway, the kubelet's port at the same address belongs to another computer.
+func TestNotClean_DoesNotProbeTheKubeletOfAGateway(t *testing.T) {
+	listens := func(context.Context, string) bool { return true }
+	for port, want := range map[string]string{"22": v1alpha1.ReasonKubeletRuns, "2201": ""} {
+		sm := &v1alpha1.ScheduledMachine{}
+		sm.Status.LastKubeletPort = "10250"
+		sm.Spec.InfrastructureSpec.APIVersion, sm.Spec.InfrastructureSpec.Kind = "infrastructure.cluster.x-k8s.io/v1beta1", "RemoteMachine"
+		sm.Spec.InfrastructureSpec.Spec.Raw = []byte(`{"address":"gateway","port":` + port + `}`)
+		reason, _ := Hosts{Probe: listens, Kubelet: listens}.NotClean(t.Context(), sm)
+		require.Equal(t, want, reason, port)
+	}
 }

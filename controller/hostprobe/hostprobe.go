@@ -1,7 +1,7 @@
 // Package hostprobe checks whether a workstation is up. A Machine is created or deleted only while
 // its host answers. k0smotron has few workers and no dial timeout, so hosts that are off would
 // block the clean-up of all others. A host that is off while its Machine is deleted is never
-// cleaned.
+// cleaned. Before a join, the probe also checks the SSH host key, because k0smotron does not.
 package hostprobe
 
 import (
@@ -34,6 +34,7 @@ const (
 	// noticeBytes limits the lines before the greeting.
 	noticeBytes = 16 << 10
 	greeting    = "SSH-"
+	version     = greeting + "2.0-5spot_probe"
 )
 
 // SSH reports whether the address accepts a connection within a second after the lookup of its
@@ -57,8 +58,12 @@ func greets(ctx context.Context, conn net.Conn) bool {
 	ctx, cancel := context.WithTimeout(ctx, greetingTimeout)
 	defer cancel()
 	context.AfterFunc(ctx, func() { conn.Close() })
-	_, _ = io.WriteString(conn, greeting+"2.0-5spot_probe\r\n") // the server may have greeted and closed
-	lines := bufio.NewReader(io.LimitReader(conn, noticeBytes))
+	_, _ = io.WriteString(conn, version+"\r\n") // the server may have greeted and closed
+	return skipToGreeting(bufio.NewReader(io.LimitReader(conn, noticeBytes)))
+}
+
+// skipToGreeting discards the lines before the server's greeting, and reports whether there is one.
+func skipToGreeting(lines *bufio.Reader) bool {
 	for {
 		if start, _ := lines.Peek(len(greeting)); string(start) == greeting {
 			return true
@@ -75,6 +80,8 @@ type Hosts struct {
 	Live client.Reader
 	// Probe is SSH. If nil, every host counts as reachable.
 	Probe func(ctx context.Context, address string) bool
+	// ReadKey is the function of that name. If nil, no host key is checked.
+	ReadKey func(ctx context.Context, address, preferredType string) (key Key, answers bool)
 	// Kubelet is Listens. If nil, a host that answers counts as clean.
 	Kubelet func(ctx context.Context, address string) bool
 	// Send is SendUDP.

@@ -3,8 +3,6 @@ package hostprobe
 import (
 	"context"
 	"fmt"
-	"net"
-	"strconv"
 	"strings"
 	"time"
 
@@ -35,6 +33,10 @@ type Verdict struct {
 	// Off reports whether a silent host is known to be switched off, so that its volumes can be
 	// detached. Silence alone is no proof: the host may be asleep, or its network down.
 	Off bool
+	// Proven has the key that the host has proved to Identify, if any.
+	Proven Record
+	// Unverified has cause and remedy if the host answers Identify without proving its recorded key.
+	Unverified string
 }
 
 // Check probes the host of a ScheduledMachine and decides what follows from the result. machine and
@@ -99,10 +101,8 @@ func LastUnexplained(sm *v1alpha1.ScheduledMachine, lostAt, now time.Time) strin
 // isPrevious reports whether the spec has named another address since the Machine was created, and
 // the RemoteMachine has not been corrected to it.
 func isPrevious(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) bool {
-	host, port, _ := net.SplitHostPort(address)
-	number, _ := strconv.Atoi(port)
 	first, wanted := machine.GetAnnotations()[v1alpha1.AddressAnnotation], AddressOf(sm)
-	return first != "" && first != wanted && CanonicalAddress(host, number) != wanted
+	return first != "" && first != wanted && canonical(address) != wanted
 }
 
 // knownOff reports whether a user has confirmed that the host is off, or AssumeOffAfter is over. A

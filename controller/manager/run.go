@@ -161,7 +161,8 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 	reconcilers := Wire(Parts{
 		Client: management, Live: mgr.GetAPIReader(), Consistent: management.consistent, Providers: management.providers, Children: children,
 		Version: version, DrainRules: drainRules, Identity: identity, Instance: instance, Duty: onDuty,
-		Events: mgr.GetEventRecorder("5spot-controller"), Metrics: counted, SSH: hostprobe.SSH, Listens: hostprobe.Listens, SendUDP: hostprobe.SendUDP,
+		Events: mgr.GetEventRecorder("5spot-controller"), Metrics: counted,
+		SSH: hostprobe.SSH, ReadKey: hostprobe.ReadKey, Listens: hostprobe.Listens, SendUDP: hostprobe.SendUDP,
 	}, o)
 	connections := &childcluster.Reconciler{
 		Client: mgr.GetClient(), Cache: children, Version: version, Wrap: counted.Reconciler,

@@ -41,8 +41,9 @@ type Parts struct {
 	Duty     emergency.Duty
 	Events   events.EventRecorder
 	Metrics  *metrics.Metrics
-	// SSH and Listens are the probes of package hostprobe.
+	// SSH, Listens and ReadKey are the probes of package hostprobe.
 	SSH, Listens func(ctx context.Context, address string) bool
+	ReadKey      func(ctx context.Context, address, preferredType string) (hostprobe.Key, bool)
 	// SendUDP sends the packets of Wake-on-LAN.
 	SendUDP func(ctx context.Context, to netip.AddrPort, packet []byte) error
 }
@@ -62,7 +63,7 @@ func Wire(p Parts, o Options) Reconcilers {
 	latest := &latest{Reader: p.Live, consistent: p.Consistent}
 	hosts := hostprobe.Hosts{Live: p.Live, Send: p.SendUDP, AssumeOffAfter: o.AssumeHostOffAfter}
 	if o.ProbeHosts {
-		hosts.Probe, hosts.Kubelet = p.SSH, p.Listens
+		hosts.Probe, hosts.ReadKey, hosts.Kubelet = p.SSH, p.ReadKey, p.Listens
 	}
 	fleets := &fleet.Reconciler{Client: p.Client, Children: p.Children, Now: time.Now}
 	return Reconcilers{

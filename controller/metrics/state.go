@@ -177,7 +177,7 @@ func blockedReasons() []string {
 		v1alpha1.ReasonInvalidSchedule, v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNameTaken, v1alpha1.ReasonOtherName,
 		v1alpha1.ReasonKindNotServed, v1alpha1.ReasonRefused, v1alpha1.ReasonAddressInUse, smstatus.StatusOutdated,
 		// The owner's protection.
-		v1alpha1.ReasonNoPodSecurity, v1alpha1.ReasonPoliciesForbidden, v1alpha1.ReasonNoIsolation,
+		v1alpha1.ReasonNoPodSecurity, v1alpha1.ReasonPoliciesForbidden, v1alpha1.ReasonNoIsolation, v1alpha1.ReasonHostKeyMismatch,
 		// The join.
 		v1alpha1.ReasonHostUnfit, v1alpha1.ReasonHostAway, v1alpha1.ReasonWaitingForBootstrap, v1alpha1.ReasonWaitingForInfrastructure, v1alpha1.ReasonWaitingForNode,
 		// The Node and its agent.

@@ -14,7 +14,11 @@ import (
 // given up. s.host has the details afterwards.
 func (r *Reconciler) probeHost(ctx context.Context, s *scope) (_ wait, err error) {
 	if !s.probed {
-		s.host, err = r.Hosts.Check(ctx, s.sm, s.machine, s.node, s.now)
+		check := r.Hosts.Check
+		if s.needsHostKey() {
+			check = r.Hosts.Identify
+		}
+		s.host, err = check(ctx, s.sm, s.machine, s.node, s.now)
 		s.probed = err == nil
 	}
 	if s.host.Waiting == "" {

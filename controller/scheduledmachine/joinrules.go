@@ -2,9 +2,11 @@ package scheduledmachine
 
 import (
 	"context"
+	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
@@ -30,6 +32,7 @@ type ban struct {
 // Cluster's spec or annotations, triggers a reconcile. For other facts, the observation has to requeue.
 func (s *scope) joinBan() ban {
 	cluster, replacement := s.sm.Spec.ClusterName, s.condition(v1alpha1.ConditionReplacement)
+	entry := s.describeBadEntry()
 	switch {
 	case s.cluster == nil: // Cluster API could not delete a Machine without it
 		return ban{message: "Cluster " + cluster + " does not exist; the Machine is created once the Cluster exists", keepsMachine: true}
@@ -41,12 +44,37 @@ func (s *scope) joinBan() ban {
 		return ban{message: "spec.hostNetworking is now Dedicated, and the Machine would join in the host's network"}
 	case s.machine == nil && s.fault != nil:
 		return ban{message: s.fault.Error()}
+	case s.host.Unverified != "":
+		return ban{fault: v1alpha1.ReasonHostKeyMismatch, message: s.host.Unverified}
+	case entry != "":
+		return ban{fault: v1alpha1.ReasonInvalidEntry, message: entry}
 	case s.unprotected != nil:
 		return s.protectionBan()
 	case s.machine == nil && replacement.reason == v1alpha1.ReasonBackingOff:
 		return ban{message: replacement.message}
 	}
 	return ban{}
+}
+
+// describeBadEntry returns the message about the first pattern or list in spec.killIfCommands, or "".
+func (s *scope) describeBadEntry() string {
+	if s.isRunningLoan() {
+		return ""
+	}
+	for i, entry := range s.sm.Spec.KillIfCommands {
+		if err := reclaim.CheckLiteral(entry); err != nil {
+			return fmt.Sprintf("The owner's program would not reclaim the machine: spec.killIfCommands[%d]: %v", i, err)
+		}
+	}
+	return ""
+}
+
+// checkEntries reports a bad entry while the schedule is closed. Otherwise it would only show at night.
+func checkEntries(_ context.Context, s *scope) (wait, error) {
+	if message := s.describeBadEntry(); message != "" && s.awaitsSchedule() && !s.deleted() {
+		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidEntry, Message: message}
+	}
+	return wait{}, nil
 }
 
 // wouldShareNetwork reports whether a Machine that has not joined lacks the dedicated IP of the spec.

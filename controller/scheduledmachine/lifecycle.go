@@ -29,7 +29,7 @@ func (r *Reconciler) lifecycle() map[state]row {
 		waitingToJoin: {v1alpha1.PhasePending, v1alpha1.ReasonPending, []step{awaitPermission, r.awaitTurn, r.createMachine}},
 		joining: {v1alpha1.PhasePending, "", []step{
 			awaitResume("its Machine is kept, and the provider may still join the host"), cancelShutdown, r.deleteAbandonedMachine,
-			r.deleteOutdatedMachine, r.followJoin, reportHealth, r.replaceBrokenMachine,
+			r.deleteOutdatedMachine, r.deleteMachineOfOtherHost, r.followJoin, reportHealth, r.replaceBrokenMachine,
 		}},
 		lent: {v1alpha1.PhaseActive, "", []step{
 			awaitResume("its Node is not changed"), cancelShutdown, r.applyTaints, r.replaceMovedMachine, reportHealth, r.replaceBrokenMachine, awaitAgent,
@@ -56,19 +56,19 @@ func (r *Reconciler) lifecycle() map[state]row {
 func (r *Reconciler) observation() []step {
 	return []step{
 		r.readSchedule, r.readCluster, r.readMachine, r.readAddressChange, r.readNode, r.readProtection, planTaints, r.inspectHost,
-		r.readProviderQueue, r.diagnose, r.readDecision,
+		r.recheckHostKey, r.readProviderQueue, r.diagnose, r.readDecision,
 	}
 }
 
 // preparation returns the steps that precede those of every state, and may change which state that is.
 // None of them waits.
 func (r *Reconciler) preparation() []step {
-	return []step{deleteUnprotectedPods, r.deleteDeadPods, r.updateHold, r.adopt, r.migrate, r.checkTemplates, recordCreation, updateReplacement}
+	return []step{deleteUnprotectedPods, r.deleteDeadPods, r.updateHold, r.adopt, r.migrate, r.checkTemplates, checkEntries, recordCreation, updateReplacement}
 }
 
 // upkeep returns the steps that follow those of every state. None of them waits.
 func (r *Reconciler) upkeep() []step {
-	return []step{r.wakeHost, r.markNode, r.checkHostClean, r.confirmSilence, watchAgent}
+	return []step{r.wakeHost, r.markNode, r.checkHostClean, r.confirmSilence, r.recordHostKey, watchAgent}
 }
 
 // step is one idempotent part of a reconcile. It never sleeps: it returns what it waits for.

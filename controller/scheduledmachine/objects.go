@@ -18,6 +18,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -39,7 +40,10 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 	capi.RecordSpec(bootstrap)
 	capi.RecordSpec(infrastructure)
 	machine := capi.Machine(s.sm, r.Version)
-	record := labels.Set{v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm)}
+	record := labels.Set{
+		v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm),
+		v1alpha1.HostKeyAnnotation: s.host.Proven.String(), v1alpha1.KubeletPortAnnotation: hostprobe.KubeletPort(s.sm),
+	}
 	for _, name := range capi.UnhashedAnnotations() {
 		if value, found := bootstrap.GetAnnotations()[name]; found {
 			record[name] = value

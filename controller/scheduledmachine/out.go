@@ -1,6 +1,7 @@
 package scheduledmachine
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -38,6 +39,7 @@ func (r *Reconciler) checkHostClean(ctx context.Context, s *scope) (wait, error)
 		meta.RemoveStatusCondition(conditions, v1alpha1.ConditionHostNotClean)
 		return wait{}, nil
 	}
+	s.sm.Status.LastKubeletPort = cmp.Or(s.sm.Status.LastKubeletPort, hostprobe.KubeletPort(s.sm)) // for a loan without a record
 	reason, message := r.Hosts.NotClean(ctx, s.sm)
 	if reason == "" {
 		cleanedItself := was != nil && was.Reason == v1alpha1.ReasonHostCleansUp && s.reached(was.LastTransitionTime.Add(selfCleanDelay))

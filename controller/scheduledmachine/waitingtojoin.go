@@ -57,6 +57,9 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
 		return away, err
 	}
+	if s.host.Unverified != "" {
+		return awaitPermission(ctx, s) // the probe has begun a ban
+	}
 	if address := hostprobe.AddressOf(s.sm); address != "" {
 		if _, busy := r.creating.LoadOrStore(address, true); busy {
 			inUse := s.keep(v1alpha1.ConditionAddressInUse)

@@ -998,6 +998,11 @@ spec:
                 - machineID
                 - nodeName
                 type: object
+              lastKubeletPort:
+                description: |-
+                  lastKubeletPort is the port of the kubelet in the current or last loan, or "none" if it had its
+                  own network. The controller probes that port to find a kubelet that a clean-up has left running.
+                type: string
               lastScheduledTime:
                 description: lastScheduledTime is when the last Machine was created.
                 format: date-time
@@ -2385,6 +2390,11 @@ spec:
                 - machineID
                 - nodeName
                 type: object
+              lastKubeletPort:
+                description: |-
+                  lastKubeletPort is the port of the kubelet in the current or last loan, or "none" if it had its
+                  own network. The controller probes that port to find a kubelet that a clean-up has left running.
+                type: string
               lastScheduledTime:
                 description: lastScheduledTime is when the last Machine was created.
                 format: date-time

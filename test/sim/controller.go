@@ -74,7 +74,7 @@ func (w *World) lead() {
 	w.leader = replica.Start(replica.Options{
 		Loop: w.loop, Transport: w.faults.transport, Lag: w.faults.lag, Management: w.management, Child: w.child,
 		ChildKey: childcluster.ClusterKey{Namespace: Namespace, Name: ClusterName},
-		Probe:    w.probe, Send: w.broadcast, Still: w.still, Log: w.log, Events: recorder{w}, Flags: w.options.Flags, Plant: w.options.Plant,
+		Probe:    w.probe, ReadKey: w.readKey, Send: w.broadcast, Still: w.still, Log: w.log, Events: recorder{w}, Flags: w.options.Flags, Plant: w.options.Plant,
 	})
 	w.replicas = append(slices.DeleteFunc(w.replicas, (*replica.Replica).Dead), w.leader)
 	w.connectSoon()

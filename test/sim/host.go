@@ -31,6 +31,8 @@ const (
 	NoNetwork      Defect = "the network is down"
 	NoAPI          Defect = "the host reaches no API server, and answers over SSH"
 	NoLogin        Defect = "the SSH port answers, but the login fails"
+	NoKeyExchange  Defect = "the SSH server greets, but proves no key"
+	OtherHostKey   Defect = "the SSH server has another host key"
 	NoSudo         Defect = "the SSH user may not write to the host"
 	NoAgentImage   Defect = "the agent's image cannot be pulled"
 	AgentDead      Defect = "the agent does not run"

@@ -2,6 +2,8 @@ package sim
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"fmt"
 	"net"
 	"slices"
@@ -14,6 +16,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -30,13 +33,31 @@ func (w *World) probe(ctx context.Context, address string) bool {
 		return h.k0s != nil && h.k0s.credential && !h.k0s.stopped
 	}
 	if w.byAddress[name].answers() {
-		return true
+		return !strings.HasPrefix(port, "102") // no kubelet listens on another port than its default
 	}
 	select {
 	case <-ctx.Done():
 	case <-time.After(time.Second):
 	}
 	return false
+}
+
+// readKey is probe for a host that has to prove its key.
+func (w *World) readKey(ctx context.Context, address, _ string) (hostprobe.Key, bool) {
+	name, _, _ := net.SplitHostPort(address)
+	if !w.probe(ctx, address) {
+		return hostprobe.Key{}, false
+	}
+	if h := w.byAddress[name]; !h.has(NoKeyExchange) {
+		return h.Key(), true
+	}
+	return hostprobe.Key{}, true
+}
+
+// Key returns the host's SSH host key.
+func (h *Host) Key() hostprobe.Key {
+	hash := sha256.Sum256(fmt.Append(nil, h.Name, h.has(OtherHostKey)))
+	return hostprobe.Key{Type: "ssh-ed25519", Fingerprint: "SHA256:" + base64.RawStdEncoding.EncodeToString(hash[:])}
 }
 
 // dial connects to a host. TCP repeats its first packet after 1, 2, 4 … seconds; k0smotron sets no

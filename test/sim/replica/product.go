@@ -36,7 +36,7 @@ func (r *Replica) product() []setup.Controller {
 	reconcilers := manager.Wire(manager.Parts{
 		Client: cachedClient{r.written.record(live), r.management}, Live: live, Consistent: r.written, Providers: &r.providers,
 		Children: r.children.Cache, Version: capi.V1Beta2, DrainRules: true, Identity: "management", Instance: "simulated",
-		Events: r.Events, Metrics: counted, SSH: r.Probe, Listens: r.Probe, SendUDP: r.Send,
+		Events: r.Events, Metrics: counted, SSH: r.Probe, ReadKey: r.ReadKey, Listens: r.Probe, SendUDP: r.Send,
 	}, options)
 	if r.Plant != nil {
 		r.Plant(reconcilers.Emergencies, reconcilers.Machines)

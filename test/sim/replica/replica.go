@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/setup"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 	"5spot.finos.org/node-reclaim/test/sim/loop"
@@ -39,6 +40,8 @@ type Options struct {
 	ChildKey childcluster.ClusterKey
 	// Probe reports whether a host's SSH server answers.
 	Probe func(ctx context.Context, address string) bool
+	// ReadKey is Probe, and also returns the host's key.
+	ReadKey func(ctx context.Context, address, preferredType string) (hostprobe.Key, bool)
 	// Send delivers a Wake-on-LAN packet.
 	Send func(ctx context.Context, to netip.AddrPort, packet []byte) error
 	// Still reports whether polls of a machine would find nothing new until Resume is called. They

@@ -4,11 +4,26 @@ import (
 	"slices"
 	"strings"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
-// mistakes warns about taints and labels that are valid, but that break the Node when the host joins.
+// mistakes reports values that the API server accepts, but that protect nobody, or break the Node when
+// the host joins.
 func mistakes(sm *machine) (found []Finding) {
+	for _, entry := range sm.Spec.KillIfCommands {
+		if err := reclaim.CheckLiteral(entry); err != nil {
+			found = append(found, failure("spec.killIfCommands: "+printable(err.Error()), "correct the entry; until then, the machine does not join")...)
+		}
+	}
+	if record, valid := hostprobe.RecordFor(sm, hostprobe.AddressOf(sm)); !valid {
+		found = append(found, failure("the annotation host-key is not valid, so the machine does not join", explained(v1alpha1.ReasonHostKeyMismatch))...)
+	} else if record.String() == "" && sm.Annotations[v1alpha1.HostKeyAnnotation] != "" {
+		found = append(found, warning("the annotation host-key is for another address, so the next join trusts any host",
+			"that join replaces the annotation; if a manifest in Git has it, correct it there")...)
+	}
 	for _, taint := range sm.Spec.NodeTaints {
 		if isStartUpTaint(taint.Key) {
 			found = append(found, warning("spec.nodeTaints has the start-up taint "+taint.Key+", which the controller adds again, so the Node stays empty",

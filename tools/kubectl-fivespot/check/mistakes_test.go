@@ -1,9 +1,12 @@
 package check
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
 
 func workerWith(args string) string {
@@ -60,5 +63,22 @@ func TestFleet_WarnsAboutARoleLabel(t *testing.T) {
 		`--labels=rack=4, '--taints=node-role.kubernetes.io/infra:NoExecute'`: false,
 	} {
 		require.Equal(t, warns, fleetWarns(t, workerWith(args), "templates", "spec.machineTemplate.labels"), args)
+	}
+}
+
+func TestMistakes_NamesBadEntriesAndHostKeys(t *testing.T) {
+	const key = " ssh-ed25519 SHA256:0123456789012345678901234567890123456789012"
+	for _, tt := range []struct{ entry, key, want string }{
+		{"/opt/app/lib/*", "ws-1:22" + key, ""},
+		{"idea*", "", `"idea*": is a pattern`},
+		{"idea, steam", "", "is a list"},
+		{"idea", "SHA256:short", "host-key is not valid"},
+		{"idea", "ws-2:22" + key, "for another address"},
+	} {
+		sm := fromYAML[machine](t, "spec: {infrastructureSpec: {kind: RemoteMachine, spec: {address: ws-1}}}")
+		sm.Spec.KillIfCommands, sm.Annotations = []string{tt.entry}, map[string]string{v1alpha1.HostKeyAnnotation: tt.key}
+		found := mistakes(&sm)
+		require.Equal(t, tt.want == "", len(found) == 0, tt)
+		require.Contains(t, fmt.Sprint(found), tt.want)
 	}
 }
