@@ -128,9 +128,15 @@ func TestChildCluster_FollowsSecretAndIsCleanedAfterLastMachine(t *testing.T) {
 	kubectl(t, l.Child, "delete"+configMap)
 	kubectl(t, l.Child, "wait --for=create"+configMap)
 	key := client.ObjectKey{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(sm.Name)}
-	awaitCached(t, l, key) // the clean-up only deletes what is in the informer cache
 	require.NoError(t, l.Admin.Delete(ctx, sm))
 	require.NoError(t, l.Admin.Patch(ctx, sm.DeepCopy(), mergePatch(`{"metadata":{"finalizers":null}}`)))
+
+	// The Machine alone keeps the connection and the agent, until its Node requests its removal.
+	kubectl(t, l.Management, "wait --for=delete -n "+sm.Namespace+" scheduledmachine/last"+waitFlag)
+	awaitCached(t, l, key) // the clean-up only deletes what is in the informer cache
+	kubectl(t, l.Child, "annotate node last "+reclaim.AnnotationRequested+"=true")
+	kubectl(t, l.Child, "wait --for=delete node/last"+waitFlag)
+	kubectl(t, l.Management, "wait --for=delete -n "+sm.Namespace+" machine/last"+waitFlag)
 
 	// The clean-up has one attempt of five seconds, which a busy API server may exceed. Package
 	// agentconfig tests in virtual time that a clean-up within this limit is complete.
@@ -138,7 +144,6 @@ func TestChildCluster_FollowsSecretAndIsCleanedAfterLastMachine(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return apierrors.IsNotFound(l.ChildAdmin.Get(ctx, key, &corev1.ConfigMap{})) || timedOut.MatchString(common.Log())
 	}, waitTimeout, poll, "the clean-up has neither deleted the ConfigMap nor timed out")
-	require.NotEmpty(t, childNode(t, l, sm.Name).UID)
 }
 
 // awaitCached waits until an agent's ConfigMap is in the controller's informer cache. It creates a
