@@ -9,7 +9,7 @@ import (
 func TestCheckEntry_RefusesPatternsAndListsButConfigForKeepsThem(t *testing.T) {
 	for want, entries := range map[string][]string{
 		"is a pattern": {"idea*", "*.blend", "idea?", "a|b", "comm:a|b", "comm:studio*", `"idea*"`, "^idea", "code$", "idea.+", "[Ss]team", "[idea", "steam]", "java .*Main"},
-		"is a list":    {"idea,steam", "idea, steam", "idea;steam", "idea,", "comm:idea,comm:code", "[idea, steam]", "- idea", "Cut Studio, idea", "a-b,c", "idea, java -jar"},
+		"is a list":    {"idea,steam", "idea, steam", "idea;steam", "idea,", "comm:idea,comm:code", "[idea, steam]", "- idea", "Cut Studio, idea", "a-b,c", "[idea steam]", "comm:idea comm:code", "idea, java -jar"},
 	} {
 		for _, entry := range entries {
 			require.ErrorContains(t, CheckEntry(entry), want, entry)
