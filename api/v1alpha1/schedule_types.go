@@ -4,12 +4,13 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // Schedule defines when a machine is in its cluster: by days and hours, by several windows of them,
 // by a cron expression, or by a reference to a schedule provider (apiVersion, kind and name).
+// Without any of these, the schedule is closed, except before openUntil.
 // +kubebuilder:validation:XValidation:rule="has(self.apiVersion) == has(self.kind) && has(self.kind) == has(self.name)",message="spec.schedule: a reference needs apiVersion, kind and name, for example apiVersion: spotschedules.5spot.finos.org/v1alpha1, kind: TimeBasedSpotSchedule, name: office-hours"
 // +kubebuilder:validation:XValidation:rule="!has(self.name) || (!has(self.cron) && (!has(self.windows) || size(self.windows) == 0) && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: a reference (apiVersion, kind, name) cannot be combined with daysOfWeek, hoursOfDay, windows or cron; keep one form"
 // +kubebuilder:validation:XValidation:rule="!has(self.kind) || !(self.kind in ['TimeBasedSpotSchedule', 'CapitalMarketsSchedule']) || !has(self.timezone) || self.timezone == 'UTC'",message="spec.schedule.timezone: cannot be set with a schedule reference; set the time zone in the referenced schedule"
 // +kubebuilder:validation:XValidation:rule="!has(self.cron) || ((!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: cron cannot be combined with daysOfWeek or hoursOfDay; keep one form, for example cron: '* 9-17 * * 1-5'"
 // +kubebuilder:validation:XValidation:rule="!has(self.windows) || size(self.windows) == 0 || (!has(self.cron) && (!has(self.daysOfWeek) || size(self.daysOfWeek) == 0) && (!has(self.hoursOfDay) || size(self.hoursOfDay) == 0))",message="spec.schedule: windows cannot be combined with cron, daysOfWeek or hoursOfDay; move the days and hours into a window, for example windows: [{daysOfWeek: [mon-fri], hoursOfDay: ['19-6']}]"
-// +kubebuilder:validation:XValidation:rule="has(self.name) || has(self.cron) || (has(self.windows) && size(self.windows) > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay) && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)",message="spec.schedule: give daysOfWeek and hoursOfDay, for example daysOfWeek: [mon-fri], hoursOfDay: ['9-17'], or windows, or cron, or a reference"
+// +kubebuilder:validation:XValidation:rule="has(self.name) || has(self.cron) || (has(self.windows) && size(self.windows) > 0) || (has(self.daysOfWeek) && size(self.daysOfWeek) > 0) == (has(self.hoursOfDay) && size(self.hoursOfDay) > 0)",message="spec.schedule: give daysOfWeek and hoursOfDay, for example daysOfWeek: [mon-fri], hoursOfDay: ['9-17'], or windows, or cron, or a reference"
 type Schedule struct {
 	// apiVersion is the API version of the schedule provider, for example
 	// spotschedules.5spot.finos.org/v1alpha1.
@@ -95,6 +96,12 @@ type Schedule struct {
 	// +optional
 	// +kubebuilder:default=true
 	Enabled *bool `json:"enabled,omitempty"`
+}
+
+// IsEmpty reports whether the schedule has neither hours of its own nor a reference. Only openUntil
+// opens such a schedule.
+func (s Schedule) IsEmpty() bool {
+	return !s.IsReference() && s.Cron == "" && len(s.Windows)+len(s.DaysOfWeek)+len(s.HoursOfDay) == 0
 }
 
 // Window is a pair of days and hours. The schedule is open in the listed hours of the listed days.

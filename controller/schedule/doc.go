@@ -21,7 +21,8 @@
 // week are both restricted, one of them is enough; a field that begins with *, such as */2, does not
 // count as restricted, as in crontab. Sunday is 0 or 7. Ranges wrap: 22-6, sat-sun.
 //
-// Before openUntil, everything is covered but the dates of except.
+// Before openUntil, everything is covered but the dates of except. A schedule without hours
+// covers nothing else.
 //
 // When clocks go forward, the hours they skip do not happen; when they go back, the hours they repeat
 // happen twice.

@@ -44,7 +44,7 @@ func ParseZone(field, name string) (*time.Location, error) {
 
 // parseWindows returns one calendar per window. A cron line or a single pair of days and hours is one.
 func parseWindows(spec v1alpha1.Schedule) ([]calendar, error) {
-	if err := checkForm(spec); err != nil || spec.IsReference() {
+	if err := checkForm(spec); err != nil || spec.IsReference() || spec.IsEmpty() {
 		return nil, err
 	}
 	if spec.Cron != "" {

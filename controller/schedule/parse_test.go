@@ -44,7 +44,6 @@ func TestParse_NamesFieldAndExampleInErrors(t *testing.T) {
 		spec    v1alpha1.Schedule
 		message string
 	}{
-		"nothing":              {v1alpha1.Schedule{}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
 		"days alone":           {v1alpha1.Schedule{DaysOfWeek: days}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
 		"hours alone":          {v1alpha1.Schedule{HoursOfDay: hours}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
 		"both forms":           {v1alpha1.Schedule{HoursOfDay: hours, Cron: "* * * * *"}, "spec.schedule: cron cannot be combined with daysOfWeek or hoursOfDay; keep one form, for example"},

@@ -91,6 +91,9 @@ func (s *scope) scheduled() verdict {
 		return no(v1alpha1.ReasonScheduleDisabled, s.sm.Spec.DisabledBy()+" is false")
 	case status.InSchedule:
 		return yes(v1alpha1.ReasonInSchedule, s.scheduleMessage("In schedule", status.NextCleanup, "Always in schedule"))
+	case s.sm.Spec.Schedule.IsEmpty():
+		return no(v1alpha1.ReasonOutOfSchedule, s.scheduleMessage("Out of schedule", status.NextActivation,
+			"Out of schedule; spec.schedule has no hours. To lend the machine, add windows or set openUntil"))
 	}
 	return no(v1alpha1.ReasonOutOfSchedule, s.scheduleMessage("Out of schedule", status.NextActivation, "Out of schedule; the schedule does not open again"))
 }

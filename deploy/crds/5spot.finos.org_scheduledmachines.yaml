@@ -728,8 +728,8 @@ spec:
                     daysOfWeek: [mon-fri], hoursOfDay: [''9-17''], or windows, or
                     cron, or a reference'
                   rule: has(self.name) || has(self.cron) || (has(self.windows) &&
-                    size(self.windows) > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay)
-                    && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)
+                    size(self.windows) > 0) || (has(self.daysOfWeek) && size(self.daysOfWeek)
+                    > 0) == (has(self.hoursOfDay) && size(self.hoursOfDay) > 0)
               wakeOnLAN:
                 description: |-
                   wakeOnLAN enables Wake-on-LAN for a host that should be lent but does not answer over SSH. A
@@ -2120,8 +2120,8 @@ spec:
                     daysOfWeek: [mon-fri], hoursOfDay: [''9-17''], or windows, or
                     cron, or a reference'
                   rule: has(self.name) || has(self.cron) || (has(self.windows) &&
-                    size(self.windows) > 0) || (has(self.daysOfWeek) && has(self.hoursOfDay)
-                    && size(self.daysOfWeek) > 0 && size(self.hoursOfDay) > 0)
+                    size(self.windows) > 0) || (has(self.daysOfWeek) && size(self.daysOfWeek)
+                    > 0) == (has(self.hoursOfDay) && size(self.hoursOfDay) > 0)
               wakeOnLAN:
                 description: |-
                   wakeOnLAN enables Wake-on-LAN for a host that should be lent but does not answer over SSH. A

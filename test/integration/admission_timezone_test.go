@@ -36,6 +36,7 @@ func (m users) testNewZones(t *testing.T) {
 	}{
 		"days and hours":                {schedule: v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: hours}},
 		"windows":                       {schedule: v1alpha1.Schedule{Windows: []v1alpha1.Window{{DaysOfWeek: days, HoursOfDay: hours}}}},
+		"no hours":                      {},
 		"programs with normal priority": {v1alpha1.Schedule{Cron: "* 1 * * *"}, []string{"idea"}, v1alpha1.HostPriorityNormal, false},
 		"idle priority":                 {v1alpha1.Schedule{Cron: "* 1 * * *"}, nil, v1alpha1.HostPriorityIdle, false},
 		"a server":                      {v1alpha1.Schedule{Cron: "* 1 * * *"}, nil, v1alpha1.HostPriorityNormal, true},

@@ -1,5 +1,6 @@
 # Requires a time zone for the hours of a new machine with an owner. Without one, the schedule is in
-# UTC, so "19-6" would lend a workstation in New York from 14:00.
+# UTC, so "19-6" would lend a workstation in New York from 14:00. A schedule without hours needs
+# the zone as well, for the dates in except and for hours that are added later.
 #
 # A stored machine without a zone keeps UTC. So does one that is restored or moved, which arrives
 # with the controller's finalizer.
