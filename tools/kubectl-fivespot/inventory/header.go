@@ -127,7 +127,7 @@ func (h *header) whyNot(chosen map[string]string) error {
 func (f *file) noteColumns() error {
 	if _, wakes := f.header.columns[WakeAddress]; !wakes && f.defaults[WakeAddress] == "" {
 		if _, found := f.header.columns[MAC]; found {
-			f.Notes = append(f.Notes, f.origin()+"to wake these hosts, give --"+WakeAddress)
+			f.Notes = append(f.Notes, f.row.origin+"to wake these hosts, give --"+WakeAddress)
 		}
 		delete(f.header.columns, MAC) // many exports have this column, and waking is opt-in
 	}
@@ -143,13 +143,13 @@ func (f *file) noteColumns() error {
 		switch {
 		case other < 0 || f.header.unique[field]:
 		case strings.EqualFold(ignored[other], used):
-			return fmt.Errorf("%stwo columns have the title %q; rename one", f.origin(), used)
+			return fmt.Errorf("%stwo columns have the title %q; rename one", f.row.origin, used)
 		default:
-			return fmt.Errorf("%stwo columns match the field %s, %.40q and %.40q; choose one with --column '%[2]s=TITLE'", f.origin(), field, used, ignored[other])
+			return fmt.Errorf("%stwo columns match the field %s, %.40q and %.40q; choose one with --column '%[2]s=TITLE'", f.row.origin, field, used, ignored[other])
 		}
 	}
 	if len(ignored) > 0 {
-		f.Notes = append(f.Notes, fmt.Sprintf("%scolumns not used: %.40q", f.origin(), ignored))
+		f.Notes = append(f.Notes, fmt.Sprintf("%scolumns not used: %.40q", f.row.origin, ignored))
 	}
 	return nil
 }

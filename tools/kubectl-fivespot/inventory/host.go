@@ -60,7 +60,7 @@ func New(fields, defaults map[string]string) (Host, error) {
 		}
 	}
 	h := Host{
-		Name: strings.ToLower(f[Name]), Address: Canonical(f[Address]), User: strings.TrimSuffix(f[User], "."),
+		Name: strings.ToLower(f[Name]), Address: keepFinalDot(f[Address]), User: strings.TrimSuffix(f[User], "."),
 		KeyFile: f[KeyFile], KeySecret: strings.ToLower(f[KeySecret]), Timezone: f[Timezone],
 	}
 	if strings.EqualFold(h.User, "root") {
@@ -77,7 +77,10 @@ func New(fields, defaults map[string]string) (Host, error) {
 	return h, cmp.Or(h.validate(), err)
 }
 
-// Clean removes what copying adds to a value: spaces, quotes, invisible characters and long dashes.
+var terminalColour = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+// Clean removes what copying adds to a value: spaces, quotes, invisible characters, colours and long
+// dashes.
 func Clean(value string) string {
 	value = strings.Map(func(r rune) rune {
 		switch {
@@ -87,7 +90,7 @@ func Clean(value string) string {
 			return '-'
 		}
 		return r
-	}, width.Fold.String(value))
+	}, width.Fold.String(terminalColour.ReplaceAllString(value, "")))
 	return strings.TrimFunc(strings.TrimPrefix(value, `="`), func(r rune) bool {
 		return unicode.IsSpace(r) || unicode.Is(unicode.Quotation_Mark, r)
 	})
@@ -99,6 +102,16 @@ func Canonical(address string) string {
 		return ip.Unmap().String()
 	}
 	return strings.TrimSuffix(strings.ToLower(address), ".")
+}
+
+// keepFinalDot is Canonical, except that a DNS name keeps its final dot. Without the dot, a resolver
+// tries its search domains first, and may find another computer.
+func keepFinalDot(address string) string {
+	canonical := Canonical(address)
+	if _, err := netip.ParseAddr(canonical); err != nil && strings.HasSuffix(address, ".") && isAddress(canonical) {
+		return canonical + "."
+	}
+	return canonical
 }
 
 // splitAddress moves the parts of an address such as admin@ws-1:2222 to their fields. It removes a
@@ -123,12 +136,14 @@ func splitAddress(f map[string]string) error {
 	return nil
 }
 
-// parsePort accepts the number formats of spreadsheets: 22.00, 2,222 and 2'222.
+// portFormat has the number formats of spreadsheets: 22.00, 2,222 and 2'222.
+var portFormat = regexp.MustCompile(`^(\d+)(?:[.,'’\pZ](\d{3}))?(?:[.,]00?)?$`)
+
 func parsePort(text string) (int, error) {
 	if text == "" {
 		return 0, nil
 	}
-	parts := regexp.MustCompile(`^(\d+)(?:[.,'’\pZ](\d{3}))?(?:[.,]00?)?$`).FindStringSubmatch(text)
+	parts := portFormat.FindStringSubmatch(text)
 	if parts != nil && parts[2] != "000" { // 22.000 is 22 or 22000
 		if port, err := strconv.ParseUint(parts[1]+parts[2], 10, 16); err == nil && port > 0 {
 			return int(port), nil
@@ -165,5 +180,6 @@ func isName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) 
 // isAddress rejects names that end in a number: they are mistyped IP addresses.
 func isAddress(text string) bool {
 	_, err := netip.ParseAddr(text)
-	return err == nil || isName(text) && strings.Trim(text[strings.LastIndex(text, ".")+1:], "0123456789") != ""
+	name := strings.TrimSuffix(text, ".")
+	return err == nil || isName(name) && strings.Trim(name[strings.LastIndex(name, ".")+1:], "0123456789") != ""
 }

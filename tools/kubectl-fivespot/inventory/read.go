@@ -1,19 +1,20 @@
 package inventory
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/runes"
 	"golang.org/x/text/transform"
 )
 
@@ -44,18 +45,14 @@ func Read(from io.Reader, path string, defaults, columns map[string]string) (Inv
 	}
 	closest := parseHeader(nil, columns)
 	for _, separator := range ",;\t| " {
-		f := &file{path: path, defaults: defaults, rows: csv.NewReader(strings.NewReader(text))}
-		f.rows.Comma, f.rows.FieldsPerRecord, f.rows.LazyQuotes, f.rows.TrimLeadingSpace = separator, -1, true, separator != '\t'
+		f := &file{path: path, defaults: defaults, text: text, rows: newReader(text, separator)}
 		var above []row
-		for range maxTitleRows {
-			if f.header = parseHeader(f.next(), columns); f.header.missing == nil {
-				err := f.readRows()
-				f.Notes = append(f.notesAbove(above), f.Notes...)
+		for len(above) < maxTitleRows && f.next() {
+			if f.header = parseHeader(f.row.cells, columns); f.header.missing == nil {
+				err := f.readRows(above)
 				return f.Inventory, err
 			}
-			if len(f.header.cells) > 0 {
-				above = append(above, row{f.origin(), f.header.cells})
-			}
+			above = append(above, f.row)
 			if f.header.isCloserThan(closest) {
 				closest = f.header
 			}
@@ -64,61 +61,51 @@ func Read(from io.Reader, path string, defaults, columns map[string]string) (Inv
 	return Inventory{}, fmt.Errorf("%s: %w", path, closest.whyNot(columns))
 }
 
-// decode converts UTF-16 with a byte order mark and Windows-1252 to UTF-8, and all line ends to \n.
+// decode returns a file as UTF-8 with \n as the line end. Excel writes UTF-8 and UTF-16 with a byte
+// order mark, and Windows-1252 without one.
 func decode(from io.Reader) (string, error) {
-	data, err := io.ReadAll(io.LimitReader(from, maxBytes+1))
-	if err != nil {
+	limited := &io.LimitedReader{R: from, N: maxBytes + 1}
+	notUTF8 := runes.Predicate(func(r rune) bool { return r == utf8.RuneError })
+	data, err := io.ReadAll(transform.NewReader(limited, unicode.BOMOverride(runes.If(notUTF8, charmap.Windows1252.NewDecoder(), nil))))
+	switch {
+	case err != nil:
 		return "", err
-	}
-	if len(data) > maxBytes {
+	case limited.N == 0:
 		return "", fmt.Errorf("larger than %d MiB; remove unused columns or split it", maxBytes>>20)
-	}
-	fallback := unicode.UTF8.NewDecoder()
-	if !utf8.Valid(data) {
-		fallback = charmap.Windows1252.NewDecoder()
-	}
-	data, _, err = transform.Bytes(unicode.BOMOverride(fallback), data)
-	if err != nil || bytes.ContainsRune(data, 0) {
+	case slices.Contains(data, 0):
 		return "", errors.New("not a text file; save the sheet as CSV in UTF-8")
 	}
-	data = regexp.MustCompile("\x1b\\[[0-9;]*m").ReplaceAll(data, nil) // colours of a terminal
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n", "\x1a", "").Replace(string(data)), nil
 }
 
+// file is an inventory that is being read with one separator.
 type file struct {
 	Inventory
-	path     string
-	defaults map[string]string
-	rows     *csv.Reader
-	header   *header
+	path, text string
+	defaults   map[string]string
+	rows       *csv.Reader
+	header     *header
+	// row is the row that next has read last.
+	row row
 }
 
-// next returns the cells of the next row up to the last one with a value, or nil at the end.
-func (f *file) next() []string {
-	cells, _ := f.rows.Read() // with lazy quotes and any number of fields, the only error is the end
-	for i := range cells {
-		cells[i] = Clean(cells[i])
+// readRows reads the rows above the header, the header, which is the current row, and all others.
+func (f *file) readRows(above []row) error {
+	var errs []error
+	add := func(r row, err error) {
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s%w", r.origin, err))
+		}
 	}
-	for len(cells) > 0 && cells[len(cells)-1] == "" {
-		cells = cells[:len(cells)-1]
+	for _, r := range above {
+		add(r, cmp.Or(f.checkLines(r), f.skip(r, "is above the header; move the header to the top, or write '# ' before this row if it is not a host")))
 	}
-	return cells
-}
-
-func (f *file) origin() string {
-	line, _ := f.rows.FieldPos(0)
-	return fmt.Sprintf("%s:%d: ", f.path, line)
-}
-
-func (f *file) readRows() error {
 	if err := f.noteColumns(); err != nil {
 		return err
 	}
-	var errs []error
-	for cells := f.next(); cells != nil; cells = f.next() {
-		if err := f.readRow(cells); err != nil {
-			errs = append(errs, fmt.Errorf("%s%w", f.origin(), err))
-		}
+	add(f.row, f.checkLines(f.row))
+	for f.next() {
+		add(f.row, f.readRow(f.row))
 		if len(f.Hosts)+len(errs) > maxHosts {
 			return fmt.Errorf("%s: more than %d hosts; split it", f.path, maxHosts)
 		}
@@ -129,17 +116,15 @@ func (f *file) readRows() error {
 	return errors.Join(errs...)
 }
 
-func (f *file) readRow(cells []string) error {
-	fields := f.header.fields(cells)
+func (f *file) readRow(r row) error {
+	if err := f.checkLines(r); err != nil || len(r.cells) == 0 || slices.Equal(r.cells, f.header.cells) {
+		return err
+	}
+	fields := f.header.fields(r.cells)
 	switch {
-	case slices.ContainsFunc(cells, f.containsRow):
-		return errors.New("a quoted cell runs into the next rows; add its closing quotation mark")
-	case strings.Trim(strings.Join(cells, ""), "-=:+") == "" || slices.Equal(cells, f.header.cells):
-		return nil
-	case strings.HasPrefix(cells[0], "#") && !strings.EqualFold(cells[0], "#N/A"), isRemark(cells, fields):
-		f.Notes = append(f.Notes, fmt.Sprintf("%scomment or row without a host skipped: %.40q", f.origin(), strings.Join(cells, " ")))
-		return nil
-	case len(cells) > len(f.header.cells):
+	case strings.HasPrefix(r.cells[0], "#") && !strings.EqualFold(r.cells[0], "#N/A"), isRemark(r.cells, fields):
+		return f.skip(r, "is in a row that begins with #; remove the #, or add a space after it to leave the host out")
+	case len(r.cells) > len(f.header.cells):
 		return fmt.Errorf("more cells than the header has titles; add a title, or quote the cell that contains %q", f.rows.Comma)
 	}
 	if key := fields[KeyFile]; key != "" && !filepath.IsAbs(key) && !strings.HasPrefix(key, "~") {
@@ -147,25 +132,34 @@ func (f *file) readRow(cells []string) error {
 	}
 	host, err := New(fields, f.defaults)
 	if err == nil {
-		host.Origin = f.origin()
+		host.Origin = r.origin
 		f.Hosts = append(f.Hosts, host)
 		f.noteUnwoken(host, fields)
 	}
 	return err
 }
 
-// containsRow reports whether a later line of a cell reads like a host. A quotation mark that is not
-// closed would otherwise hide all following hosts.
-func (f *file) containsRow(cell string) bool {
-	return slices.ContainsFunc(strings.Split(cell, "\n")[1:], func(line string) bool {
-		_, err := New(f.header.fields(strings.Split(line, string(f.rows.Comma))), f.defaults)
-		return err == nil
-	})
+// skip notes a row that is not lent. If the row has a valid name and address, and is not clearly a
+// comment or a date, skip returns an error instead, which ends with advice.
+func (f *file) skip(r row, advice string) error {
+	fields := f.header.fields(r.cells)
+	host, err := New(map[string]string{Name: fields[Name], Address: fields[Address]}, nil)
+	_, notDate := time.Parse(time.DateOnly, host.Address) // in a title such as "Exported,2026-12-01"
+	if err == nil && notDate != nil && !strings.HasPrefix(r.text, "# ") {
+		return fmt.Errorf("%s %s", host.Name, advice)
+	}
+	if len(r.cells) > 0 {
+		f.Notes = append(f.Notes, fmt.Sprintf("%scomment or row without a host skipped: %.40q", r.origin, strings.Join(r.cells, " ")))
+	}
+	return nil
 }
 
-// isRemark reports whether a row is a subtitle, a footnote or a total. A host that only lacks its
-// address is none, and neither is a row with another separator.
+// isRemark reports whether a row is a rule, a subtitle, a footnote or a total. A host that only lacks
+// its address is none, and neither is a row with another separator.
 func isRemark(cells []string, fields map[string]string) bool {
+	if strings.Trim(strings.Join(cells, ""), "-=:+") == "" {
+		return true
+	}
 	if slices.Contains([]string{"total", "subtotal", "grandtotal", "sum", "count"}, title(cells[0])) {
 		return !isAddress(Canonical(fields[Address]))
 	}

@@ -2,12 +2,14 @@ package inventory
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
 )
 
 func TestRead_AcceptsWhatSpreadsheetsSave(t *testing.T) {
@@ -83,29 +85,61 @@ func TestRead_NamesLineAndRemedy(t *testing.T) {
 	}
 }
 
-func TestRead_NotesHostsAboveTheHeader(t *testing.T) {
-	const skipped = "hosts.csv:%d: %s skipped, because it is above the header; move the header to the top"
-	for text, want := range map[string]map[int]string{
-		"desk-1,192.0.2.23\nlab-1,lab-1.test\nname,address\nws-1,192.0.2.21":       {1: "desk-1", 2: "lab-1"},
-		"Floor 2;\r\n\r\n\"DESK\"; root@[2001:db8::1]:22\r\nName;IP\r\nws-1;ws-1":  {3: "desk"},
-		"192.0.2.23\tdesk-1\tno port\nip\tname\tport\n192.0.2.21\tws-1\t22":        {1: "desk-1"},
-		"alice alice\ndesk-1 pc23\nname address\nws-1 192.0.2.21":                  {1: "alice", 2: "desk-1"},
-		"alice,saturn\nname,address\nzoe,jupiter":                                  {1: "alice"},
-		"alice,pc.corp.test\nlab-1,pc.lab.test\nname,address\nws-1,ws-1.corp.test": {1: "alice", 2: "lab-1"},
-		"Lab workstations\ndesk-1 saturn\nname address\nws-1 jupiter":              {2: "desk-1"},
+func TestRead_RefusesToLoseAHost(t *testing.T) {
+	const above, quoted = " is above the header", "a quoted cell contains the row of "
+	for text, want := range map[string]string{
+		"desk-1,192.0.2.23\nlab-1,lab-1.test\nname,address\nws-1,192.0.2.21":      "hosts.csv:2: lab-1" + above,
+		"Floor 2;\r\n\r\n\"DESK\"; root@[2001:db8::1]:22\r\nName;IP\r\nws-1;ws-1": "hosts.csv:3: desk" + above,
+		"192.0.2.23\tdesk-1\tno port\nip\tname\tport\n192.0.2.21\tws-1\t22":       "hosts.csv:1: desk-1" + above,
+		"alice,saturn.lab.test\nname,address\ntom,luna.test":                      "hosts.csv:1: alice" + above,
+		"alice saturn\nname address":                                              "hosts.csv:1: alice" + above,
+		"room,name,ip\n#REF!,ws-1,192.0.2.1\n7,ws-2,192.0.2.2":                    "hosts.csv:2: ws-1 is in a row that begins with #",
 
-		"Contact,it@example.org\nAuthor,j.smith\nFile,hosts.xlsx\nname,address\nws-1,ws-1.example.org": {},
-		"Do not edit\nname address\nreception frontdesk":                                               {},
-		"Lab workstations\nExported 2026-12-01\n# ws-0 192.0.2.9\nname address\nws-1 ws-1":             {},
-		"sep=,\nInventory,Q4\nOwner,IT\nName server,192.0.2.53\n,\nname,address\nws-1,pc21":            {},
+		"name,ip,room\nws-1,192.0.2.1,\"\nws-2,192.0.2.2,\"\nws-3,192.0.2.3,lab": "hosts.csv:2: " + quoted + "ws-2",
+		"name,room,ip\nws-1,\",192.0.2.1\nws-2,\",192.0.2.2":                     "hosts.csv:2: " + quoted + "ws-2",
+		"room;name;ip\n\";ws-1;192.0.2.1\n\";ws-2;192.0.2.2":                     "hosts.csv:2: " + quoted + "ws-1",
+		"name,ip,\"room\nws-1,192.0.2.1,\"\nws-2,192.0.2.2":                      "hosts.csv:1: " + quoted + "ws-1",
+		"\"Floor 2\nws-1,192.0.2.1,\"\nname,ip,room\nws-2,192.0.2.2":             "hosts.csv:1: " + quoted + "ws-1",
+		"name,ip,room\nws-1,192.0.2.1,\"new\nws-2,192.0.2.2,lab,spare":           "hosts.csv:2: " + quoted + "ws-2",
+	} {
+		_, err := Read(strings.NewReader(text), "hosts.csv", nil, nil)
+		require.ErrorContains(t, err, want, text)
+	}
+}
+
+func TestRead_NamesEveryLineWithoutAHost(t *testing.T) {
+	for text, lines := range map[string][]int{
+		"desk_1,192.0.2.9\nname,address\nws-1,192.0.2.1":                                      {1},
+		"sep=,\nLab workstations\n,\n# ws-0,192.0.2.9\nname,address\nws-1,192.0.2.1\nTotal,1": {1, 2, 4, 7},
+		"|name|ip|\n|---|---|\n|ws-1|192.0.2.1|\n\n|name|ip|":                                 {2},
+		"Exported,2026-12-01\nname,address\nws-1,192.0.2.1":                                   {1},
+		"name,ip,room\nws-1,192.0.2.1,\"new\nws-2,192.0.2.256,lab":                            {2},
+		"name,note,ip\nws-1,\"mouse, keyboard\nand screen\",192.0.2.1":                        {2},
+		"note,name,ip\n\"spare\nmouse, keyboard\",ws-1,192.0.2.1":                             {2},
+		"name,ip,port,note\nws-1,192.0.2.1,22,\"spare\nmouse, keyboard, screen\"":             {2},
 	} {
 		found, err := Read(strings.NewReader(text), "hosts.csv", nil, nil)
 		require.NoError(t, err, text)
 		require.Len(t, found.Hosts, 1, text)
-		var notes []string
-		for _, line := range slices.Sorted(maps.Keys(want)) {
-			notes = append(notes, fmt.Sprintf(skipped, line, want[line]))
+		require.Equal(t, "ws-1 192.0.2.1", found.Hosts[0].Name+" "+found.Hosts[0].Address, text)
+		notes := slices.DeleteFunc(found.Notes, func(note string) bool { return strings.Contains(note, "columns not used") })
+		require.Len(t, notes, len(lines), text)
+		for i, line := range lines {
+			require.Contains(t, notes[i], fmt.Sprintf("hosts.csv:%d: ", line), text)
 		}
-		require.Equal(t, notes, found.Notes, text)
+	}
+}
+
+func TestRead_DecodesTheExportsOfExcel(t *testing.T) {
+	text := "name,address,ssh-user\r\n" + strings.Repeat("ws-1,192.0.2.1,root\r\n", 300) + "ws–2,192.0.2.2\u00a0,jürg\r\n"
+	for _, format := range []encoding.Encoding{
+		unicode.UTF8, unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM), charmap.Windows1252,
+	} {
+		export, err := format.NewEncoder().String(text)
+		require.NoError(t, err)
+		found, err := Read(strings.NewReader(export), "hosts.csv", nil, nil)
+		require.NoError(t, err, format)
+		last := found.Hosts[300]
+		require.Equal(t, []string{"ws-2", "192.0.2.2", "jürg"}, []string{last.Name, last.Address, last.User}, format)
 	}
 }
