@@ -27,7 +27,7 @@ func (s *topology) readManual() manual {
 		build: tutorial("1. Build it", 1)[0], createCluster: tutorial("2. Create a child cluster", 1)[0],
 		install: tutorial("3. Install 5-Spot", 1)[0], lend: tutorial("4. Lend the workstation", 1)[0],
 		startProgram: reclaim[0], afterReclaim: reclaim[1],
-		endTrial:       tutorial("6. Continue, or clean up", 2)[1], // the first block opens an editor
+		endTrial:       tutorial("6. Continue, or clean up", 3)[2],
 		addWorker:      s.blocks("guides/workloads.md", "A worker that is never lent", 1)[0],
 		removeCluster:  strings.Join(s.blocks("guides/install.md", "Remove a child cluster", 2), ""),
 		deleteMachines: removal[0], deleteAPIService: removal[1], deleteFiles: removal[2], deleteCharts: removal[3],

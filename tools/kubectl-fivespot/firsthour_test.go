@@ -78,7 +78,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 		`-n lab patch k0smotroncontrolplane child --type=merge -p {"spec":{"version":"v1.34.1-k0s.1"}}`)
 
 	host, key := sshServer(t), keyFile(t)
-	out, err := fivespot("lend", "ws-1", "--address", host.Addr().String(), "--ssh-key", key, "--for", "1h")
+	out, err := fivespot("lend", "ws-1", "--address", host.Addr().String(), "--ssh-key", key, "--programs", "comm:idea", "--for", "1h")
 	require.NoError(t, err)
 	require.Contains(t, out, "created; joins now")
 	require.Regexp(t, "Warning: cluster child: Pod Security is not enforced.*first label the namespaces.*install-pod-security.yaml --kubeconfig CHILD\n", s.stderr.String())
@@ -92,6 +92,8 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 	open, err := schedule.Parse(sm.Spec.Schedule)
 	require.NoError(t, err)
 	require.True(t, open.Active(time.Now()))
+	_, opensAgain := open.FirstActive(sm.Spec.Schedule.OpenUntil.Time)
+	require.False(t, opensAgain)
 	finds(check.Warning, "children ok", "templates ok", "ssh-keys ok", "addresses ok", "hosts ok")
 
 	kubectl("apply -f "+file(t, webhookOnLentNode), "-n lab create deployment k0smotron --image=none",
@@ -107,7 +109,7 @@ func firstHour(t *testing.T, s *server, cp *controlplane.ControlPlane) {
 		`[{"type":"TemplatesValid","status":"False","reason":"UnknownFields","message":"","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}`)
 	finds(check.Warning, "templates warning a template has unknown fields, which the provider drops")
 
-	_, err = fivespot("lend", "ws-2", "--address=127.0.0.2", "--like=ws-1")
+	_, err = fivespot("lend", "ws-2", "--address=127.0.0.2", "--like=ws-1", "--for=1h")
 	require.NoError(t, err)
 	require.NotContains(t, s.stderr.String(), "Pod Security")
 	kubeconfig, err := clientcmd.Load(cp.Kubeconfig)

@@ -55,7 +55,7 @@ func (g gitOps) setsImages(t *testing.T) {
 
 func (g gitOps) takesOverNewMachine(t *testing.T) {
 	g.deleteMachine(t)
-	template := like(t, "# except:", "except:", "5spot.finos.org/v1beta1", "5spot.finos.org/v1alpha1")
+	template := like(t, "# except:", "except:")
 	_, err := g.run(t, "lend", "ws-1", "--address=ws-1.test", "--for=1h", template)
 	require.NoError(t, err)
 	g.sh(t, `kubectl -n team-a patch sm ws-1 --type=merge --field-manager=5spot -p 'spec: {schedule: {enabled: false}}'`)
@@ -130,8 +130,8 @@ func documentedChanges(t *testing.T) []string {
 			text, err := os.ReadFile(page)
 			require.NoError(t, err)
 			for _, match := range change.FindAllStringSubmatch(strings.ReplaceAll(string(text), "\\\n", ""), -1) {
-				if strings.Contains(match[2], "sshKeyRef") {
-					continue // this field is always in Git, so the manual says to change it with a commit
+				if strings.Contains(match[2], "sshKeyRef") || strings.Contains(match[2], "windows") {
+					continue // these fields are always in Git, where they change with a commit
 				}
 				commands.Insert(match[1] + " sm ws-1 " + strings.Join(strings.Fields(match[2]), " "))
 			}
@@ -217,10 +217,4 @@ func guideBlock(t *testing.T, containing string) string {
 	}
 	t.Fatalf("no code block of the guide contains %q", containing)
 	return ""
-}
-
-// The sample, from which lend takes its defaults, uses v1beta1.
-func TestLend_KeepsItsReleasedAPIVersion(t *testing.T) {
-	manifest, _ := lendOffline(t)
-	require.Contains(t, manifest, "apiVersion: 5spot.finos.org/v1alpha1")
 }

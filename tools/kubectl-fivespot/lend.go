@@ -33,12 +33,13 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 		return err
 	}
 	if o.dryRun != "client" {
-		if wanted, err = p.create(cmd.Context(), wanted, until, o.dryRun == "server"); len(wanted) == 0 {
+		if wanted, err = p.create(cmd.Context(), o, wanted, until); len(wanted) == 0 {
 			return err
 		}
 		printNotes(cmd, p.clusterNotes(cmd, wanted), o.keptNotes(wanted))
+	} else if err := o.checkNew(wanted); err != nil {
+		return err
 	}
-	printNotes(cmd, o.defaultListNotes(wanted))
 	// The output of a real run ends up in logs, so only a dry run prints keys.
 	objects := []*unstructured.Unstructured{}
 	for _, m := range wanted {
@@ -131,7 +132,7 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 }
 
 // create validates all machines, then creates them. It returns those for which it succeeded.
-func (p *plugin) create(ctx context.Context, wanted []*lend.Machine, until time.Time, dryRun bool) ([]*lend.Machine, error) {
+func (p *plugin) create(ctx context.Context, o *lendOptions, wanted []*lend.Machine, until time.Time) ([]*lend.Machine, error) {
 	c, err := p.connect(p.config)
 	if err != nil {
 		return nil, err
@@ -141,6 +142,10 @@ func (p *plugin) create(ctx context.Context, wanted []*lend.Machine, until time.
 	} else if err != nil {
 		return nil, fmt.Errorf("nothing was created:\n%w", err)
 	}
+	if err := o.checkNew(wanted); err != nil {
+		return nil, err
+	}
+	dryRun := o.dryRun == "server"
 	if dryRun {
 		c = client.NewDryRunClient(c)
 	}
@@ -171,8 +176,7 @@ func (p *plugin) writeLent(to io.Writer, o *lendOptions, lent []*lend.Machine, u
 		}
 		notes = append(notes, note{Namespace: sm.Namespace, Name: sm.Name, Message: p.outcome(sm, m.Exists, until)})
 		if o.like == "" && !m.Exists && defaults == "" {
-			defaults = fmt.Sprintf("%s is lent to %s every night from 19:00 to 7:00 and at weekends (%s). Programs that reclaim it: %s.",
-				sm.Name, sm.Spec.ClusterName, sm.Spec.Schedule.Timezone, cmp.Or(strings.Join(sm.Spec.KillIfCommands, ", "), "none"))
+			defaults = describeDefaults(sm)
 		}
 	}
 	heading := "RESULT"
@@ -185,6 +189,16 @@ func (p *plugin) writeLent(to io.Writer, o *lendOptions, lent []*lend.Machine, u
 	fmt.Fprintln(to)
 	p.screen.wrap(to, "", defaults)
 	return nil
+}
+
+// describeDefaults returns the hours and programs of a machine that was created without --like.
+func describeDefaults(sm *v1alpha1.ScheduledMachine) string {
+	hours := "every night from 19:00 to 7:00 and at weekends (" + sm.Spec.Schedule.Timezone + ")"
+	if sm.Spec.Schedule.IsEmpty() {
+		hours = "only this once, and has no weekly hours"
+	}
+	return fmt.Sprintf("%s is lent to %s %s. Programs that reclaim it: %s.",
+		sm.Name, sm.Spec.ClusterName, hours, cmp.Or(strings.Join(sm.Spec.KillIfCommands, ", "), "none"))
 }
 
 func (p *plugin) outcome(sm *v1alpha1.ScheduledMachine, existed bool, until time.Time) string {

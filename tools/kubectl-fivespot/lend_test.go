@@ -42,23 +42,24 @@ func keyFile(t *testing.T) string {
 	return file(t, string(pem.EncodeToMemory(block)))
 }
 
-// withModel returns a cluster with the machine ws-1, which is open for an hour.
+// withModel returns a cluster with the machine ws-1, which has the default hours and is open for an hour.
 func withModel(t *testing.T) client.Client {
 	t.Helper()
 	api := newAPI()
-	out, err := run(t, api, "lend", "WS-1", "--address=admin@ws-1.test:2222", "--ssh-key", keyFile(t), "--for=1 hour", "--timezone=Europe/Zurich",
+	out, err := run(t, api, "lend", "WS-1", "--address=admin@ws-1.test:2222", "--ssh-key", keyFile(t), "--timezone=Europe/Zurich",
 		"--cluster-name=child", "--k0s-version=1.34.1", "--programs=idea; “blender”", "--labels=floor=1", "-o=yaml")
 	require.NoError(t, err)
 	require.NotContains(t, out, "Secret")
+	_, err = run(t, api, "lend", "ws-1", "--for=1 hour")
+	require.NoError(t, err)
 	return api
 }
 
 // The script in the sample of 1.5.0 has text that could be taken for a setting of one host.
 func TestLend_CopiesTheOwnAddressUnchanged(t *testing.T) {
-	text, err := os.ReadFile("../../controller/k0smotron/testdata/pasted-script.yaml")
+	const path = "../../controller/k0smotron/testdata/pasted-script.yaml"
+	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	// The fake client does not convert between versions.
-	path := file(t, strings.Replace(string(text), "5spot.finos.org/v1beta1", v1alpha1.GroupVersion.String(), 1))
 	var sample v1alpha1.ScheduledMachine
 	require.NoError(t, yaml.Unmarshal(text, &sample))
 	api := newAPI()
@@ -143,7 +144,7 @@ func TestLend_AppliesNoRuntimeFieldsInADryRun(t *testing.T) {
 			return incomplete
 		},
 	})
-	command := []string{"lend", "ws-1", "--address=ws-1.test", "--ssh-key", keyFile(t), "--for=1h", "--cluster-name=child", "--k0s-version=1.34.1"}
+	command := []string{"lend", "ws-1", "--address=ws-1.test", "--ssh-key", keyFile(t), "--for=1h", "--programs=comm:idea", "--cluster-name=child", "--k0s-version=1.34.1"}
 	_, err := run(t, api, append(command, "--dry-run=server")...)
 	require.NoError(t, err)
 	_, err = run(t, api, command...)

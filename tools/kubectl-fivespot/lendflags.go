@@ -41,9 +41,10 @@ func (p *plugin) lendCommand() *cobra.Command {
 		Long: `Create a ScheduledMachine, and a Secret with the SSH key, for each workstation.
 If any of them is invalid, nothing is created. Existing machines keep their spec.
 
-By default, a machine is lent to the namespace's Cluster from 19:00 to 7:00 and
-at weekends, and leaves when idea or steam starts. Use --like to copy the
-settings from a template instead.
+A new machine needs --programs, or --like to copy the settings of a template.
+Without a template, it is lent to the namespace's Cluster from 19:00 to 7:00 and
+at weekends. With --for, it gets no weekly hours and is lent only for that long.
+For an existing machine or a template, --for adds to the schedule.
 
 With --lend-while-locked, a host joins while its screen is locked, even if a
 listed program is running. Unlocking the screen then reclaims the machine, so
@@ -53,7 +54,8 @@ afterReclaim other than Return, keeps its own setting.
 An inventory is a CSV file with the columns name and address, and optionally
 port, ssh-user, ssh-key, ssh-secret, timezone, labels, mac-address and
 wake-address.`,
-		Example: `  kubectl fivespot lend ws-1 --address ws-1.example.org --ssh-key key --for 1h
+		Example: `  kubectl fivespot lend ws-1 --address ws-1.example.org --ssh-key key \
+    --programs comm:idea,comm:fsnotifier --for 1h
   kubectl fivespot lend --from hosts.csv --like ws-1 --dry-run=client -o yaml`,
 		ValidArgsFunction: completeWith(p.machineNames),
 		RunE:              func(cmd *cobra.Command, names []string) error { return p.lend(cmd, o, names) },
@@ -118,7 +120,7 @@ func (o *lendOptions) check(names []string) error {
 func (o *lendOptions) checkNames(names []string) error {
 	switch {
 	case len(names) > 1:
-		return fmt.Errorf("unexpected second name %q; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from", names[1])
+		return fmt.Errorf("unexpected second name %q; write lists without spaces, as in --programs comm:idea,comm:code, and lend several hosts with --from", names[1])
 	case o.from != "" && (len(names) > 0 || *o.host[inventory.Address] != ""):
 		return errors.New("--from cannot be combined with a name or --address; add the host to the inventory")
 	case o.from == "" && len(names) != 1:

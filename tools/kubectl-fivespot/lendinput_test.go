@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,7 @@ import (
 const twoHosts = "name,address\nws-2,ws-2.test\nws-3,ws-3.test\n"
 
 // dryRun runs lend without a cluster. It returns the manifest, and the notes followed by the error.
+// It adds --programs if the arguments have neither programs nor a template.
 func dryRun(t *testing.T, inventory string, args ...string) (manifest, notes string) {
 	t.Helper()
 	var out, stderr bytes.Buffer
@@ -35,6 +37,9 @@ func dryRun(t *testing.T, inventory string, args ...string) (manifest, notes str
 	if inventory != "" {
 		command.SetIn(strings.NewReader(inventory))
 		args = append(args, "--from=-")
+	}
+	if !regexp.MustCompile(`--programs|--like=\S`).MatchString(strings.Join(args, " ")) {
+		args = append(args, "--programs=comm:idea")
 	}
 	command.SetArgs(append([]string{"lend", "--kubeconfig=/dev/null", "--dry-run", "-o=yaml", "--cluster-name=c", "--k0s-version=1.34.1"}, args...))
 	if err := command.ExecuteContext(t.Context()); err != nil {
@@ -54,38 +59,38 @@ func like(t *testing.T, replacements ...string) string {
 func TestLend_ReportsColumnsAndChanges(t *testing.T) {
 	const assets = "Computer,User,Port,IP address,Asset\nWS-2,mmuster,17,ws-2.test,a-2\n"
 	for name, tt := range map[string]struct{ inventory, flags, manifest, notes string }{
-		"guessed columns":           {assets, "", "user: mmuster", `used: address="IP address" name="Computer" port="Port" ssh-user="User"\n.*"Port" is used as the SSH port`},
-		"column overrides flag":     {assets, "--ssh-user=lender", "user: mmuster", `"User" is used as the SSH login.*give --column ssh-user=\n`},
-		"ignored columns":           {assets, "--ssh-user=lender --column=ssh-user=,port=", `(?s)port: 22\n.*user: lender`, `^.*\n.*not used: \["User" "Port" "Asset"\]\n$`},
-		"mapped column":             {assets, "--column=name=asset", "name: a-2", `name="Asset"`},
-		"unknown title":             {assets, "--column=port=SSH", "^$", `stdin: --column port: no column has the title "SSH"; choose one of \["Computer" "User"`},
-		"unknown field":             {assets, "--column=login=User", "^$", "one of these fields: name, address, "},
-		"one column for two fields": {"FQDN\nws-2.test", "--column=name=FQDN,address=FQDN", "name: ws-2.test", `address="FQDN" name="FQDN"`},
-		"skipped row":               {"Room,name,ip\n#REF!,ws-3,ws-3.test\n1,ws-2,ws-2.test", "", "name: ws-2", `stdin:2: comment or row without a host skipped: "#REF! ws-3`},
-		"mixed-case login":          {"name,ip,ssh-user\nws-2,ws-2.test,SvcLend", "", "user: SvcLend", `^.*\n$`},
-		"capitalized login":         {"name,ip,ssh-user\nws-2,ws-2.test,Admin\nws-3,Admin@ws-3.test", "", "user: admin", `^.*\n.*login "Admin" is used in lower case.*\n$`},
-		"capitals kept by flag":     {"name,ip,ssh-user\nws-2,ws-2.test,Admin", "--ssh-user=Admin", "user: Admin", `^.*\n$`},
-		"domain login":              {`name,ip,ssh-user` + "\n" + `ws-2,ws-2.test,corp\o'neil$`, "", `user: corp\\o'neil\$`, `^.*\n$`},
-		"shell syntax in login":     {"name,ip,ssh-user\nws-2,ws-2.test,ops;$(id)", "", "^$", `stdin:2: "ops;.*" contains shell syntax`},
-		"shell syntax in address":   {"", "ws-2 --address=fe80::1%$(id)", "^$", "contains shell syntax"},
-		"underscore in address":     {"", "ws-2 --address=ws_2.test", "^$", `"ws_2.test" has an underscore.*IP address.*manifest`},
-		"underscore in a row":       {"name,ip_address\nws-2,root@_WS2.test:22", "", "^$", `stdin:2: address "_ws2.test" has an underscore`},
-		"underscore in a path":      {"", "ws-2 --address=ws-2.test/home_dir", "^$", "give one DNS name"},
-		"underscore in a zone":      {"", "ws-2 --address=svc_lend@fe80::1%br_0", "address: fe80::1%br_0", "^$"},
-		"login in address":          {"", "ws-2 --address=Lender@ws-2.test", "user: Lender", "^$"},
-		"wildcard entry":            {"", "ws-2 --address=ws-2.test --programs=studio*", `- studio\*`, `Warning: the program "studio\*": .*not as a pattern`},
-		"valid entries":             {"", "ws-2 --address=ws-2.test --programs=comm:code,Comm:idea,com.intellij.idea.Main", "- comm:code", "^$"},
-		"typographic quotes":        {"", "ws-2 --address=ws-2.test --programs=COMM:“code”", "- comm:code\n", "^$"},
-		"operator in entry":         {"", "ws-2 --address=ws-2.test --programs==code", "- =code", `"=code": .*comm:NAME`},
-		"path after comm":           {"", "ws-2 --address=ws-2.test --programs=comm:/bin/code", "- comm:/bin/code", `has no '/'.*skips this entry`},
-		"capitalized entry":         {"", "ws-2 --address=ws-2.test --programs=Steam,/opt/IDEA", "- Steam", `^Warning: "Steam" does not match "steam"; .*\n$`},
-		"version latest":            {"", "ws-2 --address=ws-2.test --k0s-version=latest", "vlatest", `Warning: .*"latest" cannot be downloaded`},
-		"incomplete version":        {"", "ws-2 --address=ws-2.test --k0s-version=1.36", "v1.36", `Warning: .*"1.36" cannot be downloaded`},
-		"empty cluster name":        {"", "ws-2 --address=ws-2.test --cluster-name=", "^$", "without a cluster, give --cluster-name and --k0s-version"},
-		"quoted namespace":          {"", "ws-2 --address=ws-2.test -n='Team-A'", "namespace: team-a", "^$"},
-		"dry-run server without =":  {"", "ws-2 --address=ws-2.test --dry-run server", "^$", "write --dry-run=server"},
-		"dry-run client without =":  {twoHosts, "--dry-run client", "^$", "write --dry-run=client"},
-		"machine named server":      {"", "server --address=ws-2.test", "name: server", "^$"},
+		"guessed columns":            {assets, "", "user: mmuster", `used: address="IP address" name="Computer" port="Port" ssh-user="User"\n.*"Port" is used as the SSH port`},
+		"column overrides flag":      {assets, "--ssh-user=lender", "user: mmuster", `"User" is used as the SSH login.*give --column ssh-user=\n`},
+		"ignored columns":            {assets, "--ssh-user=lender --column=ssh-user=,port=", `(?s)port: 22\n.*user: lender`, `^.*\n.*not used: \["User" "Port" "Asset"\]\n$`},
+		"mapped column":              {assets, "--column=name=asset", "name: a-2", `name="Asset"`},
+		"unknown title":              {assets, "--column=port=SSH", "^$", `stdin: --column port: no column has the title "SSH"; choose one of \["Computer" "User"`},
+		"unknown field":              {assets, "--column=login=User", "^$", "one of these fields: name, address, "},
+		"one column for two fields":  {"FQDN\nws-2.test", "--column=name=FQDN,address=FQDN", "name: ws-2.test", `address="FQDN" name="FQDN"`},
+		"skipped row":                {"Room,name,ip\n# B12,ws-3,ws-3.test\n1,ws-2,ws-2.test", "", "name: ws-2", `stdin:2: comment or row without a host skipped: "# B12 ws-3`},
+		"mixed-case login":           {"name,ip,ssh-user\nws-2,ws-2.test,SvcLend", "", "user: SvcLend", `^.*\n$`},
+		"capitalized login":          {"name,ip,ssh-user\nws-2,ws-2.test,Admin\nws-3,Admin@ws-3.test", "", "user: admin", `^.*\n.*login "Admin" is used in lower case.*\n$`},
+		"capitals kept by flag":      {"name,ip,ssh-user\nws-2,ws-2.test,Admin", "--ssh-user=Admin", "user: Admin", `^.*\n$`},
+		"domain login":               {`name,ip,ssh-user` + "\n" + `ws-2,ws-2.test,corp\o'neil$`, "", `user: corp\\o'neil\$`, `^.*\n$`},
+		"shell syntax in login":      {"name,ip,ssh-user\nws-2,ws-2.test,ops;$(id)", "", "^$", `stdin:2: "ops;.*" contains shell syntax`},
+		"shell syntax in address":    {"", "ws-2 --address=fe80::1%$(id)", "^$", "contains shell syntax"},
+		"underscore in address":      {"", "ws-2 --address=ws_2.test", "^$", `"ws_2.test" has an underscore.*IP address.*manifest`},
+		"underscore in a row":        {"name,ip_address\nws-2,root@_WS2.test:22", "", "^$", `stdin:2: address "_ws2.test" has an underscore`},
+		"underscore in a path":       {"", "ws-2 --address=ws-2.test/home_dir", "^$", "give one DNS name"},
+		"underscore in a zone":       {"", "ws-2 --address=svc_lend@fe80::1%br_0", "address: fe80::1%br_0", "^$"},
+		"final dot":                  {"", "ws-2 --address=root@WS-2.test.:22", `address: ws-2\.test\.\n`, "^$"},
+		"final dot of an IP address": {"name,ip\nws-2,192.0.2.1.", "", `address: 192.0.2.1\n`, `^.*\n$`},
+		"login in address":           {"", "ws-2 --address=Lender@ws-2.test", "user: Lender", "^$"},
+		"valid entries":              {"", "ws-2 --address=ws-2.test --programs=comm:code,Comm:idea,com.intellij.idea.Main", "- comm:code", "^$"},
+		"typographic quotes":         {"", "ws-2 --address=ws-2.test --programs=COMM:“code”", "- comm:code\n", "^$"},
+		"operator in entry":          {"", "ws-2 --address=ws-2.test --programs==code", "- =code", `"=code": .*comm:NAME`},
+		"capitalized entry":          {"", "ws-2 --address=ws-2.test --programs=Steam,/opt/IDEA", "- Steam", `^Warning: "Steam" does not match "steam"; .*\n$`},
+		"version latest":             {"", "ws-2 --address=ws-2.test --k0s-version=latest", "vlatest", `Warning: .*"latest" cannot be downloaded`},
+		"incomplete version":         {"", "ws-2 --address=ws-2.test --k0s-version=1.36", "v1.36", `Warning: .*"1.36" cannot be downloaded`},
+		"empty cluster name":         {"", "ws-2 --address=ws-2.test --cluster-name=", "^$", "without a cluster, give --cluster-name and --k0s-version"},
+		"quoted namespace":           {"", "ws-2 --address=ws-2.test -n='Team-A'", "namespace: team-a", "^$"},
+		"dry-run server without =":   {"", "ws-2 --address=ws-2.test --dry-run server", "^$", "write --dry-run=server"},
+		"dry-run client without =":   {twoHosts, "--dry-run client", "^$", "write --dry-run=client"},
+		"machine named server":       {"", "server --address=ws-2.test", "name: server", "^$"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			manifest, notes := dryRun(t, tt.inventory, strings.Fields(tt.flags+" --ssh-secret=k --timezone=UTC --programs=comm:idea")...)
@@ -173,7 +178,7 @@ func TestLend_ReadsWhatKubectlExports(t *testing.T) {
 	powerShell, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(export)
 	require.NoError(t, err)
 	for _, text := range []string{export, powerShell, "# the fleet\n---\n" + export} {
-		manifest, notes := dryRun(t, twoHosts, "--ssh-secret=k", "--like="+file(t, text))
+		manifest, notes := dryRun(t, twoHosts, "--ssh-secret=k", "--for=1h", "--like="+file(t, text))
 		require.Contains(t, manifest, "priority: 7", notes)
 		require.NotContains(t, manifest, "killSwitch")
 	}

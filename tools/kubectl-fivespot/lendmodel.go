@@ -33,23 +33,40 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 		"bootstrapSpec.spec.version": lend.K0sVersion(inventory.Clean(o.k0sVersion)),
 		"killIfCommands":             o.entries(),
 	})
-	clusterIsKnown := o.cluster != "" && o.k0sVersion != ""
-	if err != nil || o.like != "" || clusterIsKnown && o.dryRun == "client" {
+	if err != nil || o.like != "" {
 		return model, err
+	}
+	if o.duration != "" {
+		model.RemoveHours()
+	}
+	if o.cluster != "" && o.k0sVersion != "" {
+		return model, nil
 	}
 	m, err := p.machines(editRole)
 	switch {
-	case err != nil && clusterIsKnown:
-		return model, nil // create reports the error, after any mistake in the input
 	case err != nil && o.dryRun == "client":
 		return model, fmt.Errorf("%w; without a cluster, give --cluster-name and --k0s-version", err)
-	case err == nil && !clusterIsKnown:
-		err = model.Discover(ctx, m, m.namespace)
-	}
-	if err != nil {
+	case err != nil:
 		return model, err
 	}
-	return model, model.UseServedVersions(m.RESTMapper())
+	return model, model.Discover(ctx, m, m.namespace)
+}
+
+// checkNew returns an error if a new machine would have no list of programs, or would never be lent.
+// Existing machines keep their spec, so they need neither.
+func (o *lendOptions) checkNew(machines []*lend.Machine) error {
+	i := slices.IndexFunc(machines, func(m *lend.Machine) bool { return !m.Exists })
+	if i < 0 {
+		return nil
+	}
+	if o.like == "" && o.programs == nil {
+		return fmt.Errorf("%s needs --programs with its owner's programs, or --like with a template; for IntelliJ IDEA, VS Code and Steam games, give "+
+			"--programs 'comm:idea,comm:fsnotifier,com.intellij.idea.Main,comm:code,/reaper SteamLaunch'; docs/reference/matching.md has more entries", machines[i].GetName())
+	}
+	if sm, err := machines[i].Typed(); err == nil && sm.Spec.Schedule.IsEmpty() && o.duration == "" {
+		return fmt.Errorf("--like %s: its schedule has no hours, so %s would never be lent; give --for, or add spec.schedule.windows to the template", o.like, sm.Name)
+	}
+	return nil
 }
 
 func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {

@@ -1,84 +1,72 @@
 package main
 
 import (
-	"errors"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
-	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
-// discovered is a cluster that serves the kinds of a RESTMapper.
-type discovered struct {
-	client.Client
-	mapper meta.RESTMapper
+func TestLend_WritesTheCurrentAPIVersions(t *testing.T) {
+	for _, flags := range []string{"--programs=comm:idea --cluster-name=child --k0s-version=1.34.1 --ssh-secret=key", "--like=ws-1 --for=1h"} {
+		sm := decode[v1alpha1.ScheduledMachineList](t, withModel(t), strings.Fields("lend ws-2 --address=ws-2.test --dry-run "+flags)...).Items[0]
+		require.Equal(t, "5spot.finos.org/v1beta1", sm.APIVersion, flags)
+		require.Equal(t, "bootstrap.cluster.x-k8s.io/v1beta2", sm.Spec.BootstrapSpec.APIVersion, flags)
+		require.Equal(t, "infrastructure.cluster.x-k8s.io/v1beta2", sm.Spec.InfrastructureSpec.APIVersion, flags)
+	}
 }
 
-func (d discovered) RESTMapper() meta.RESTMapper { return d.mapper }
-
-// serving returns a cluster with these versions of K0sWorkerConfig and of RemoteMachine.
-func serving(bootstrap, infrastructure string) client.Client {
-	mapper := meta.NewDefaultRESTMapper(nil)
-	for kind, versions := range map[schema.GroupKind]string{
-		{Group: "bootstrap.cluster.x-k8s.io", Kind: "K0sWorkerConfig"}:    bootstrap,
-		{Group: "infrastructure.cluster.x-k8s.io", Kind: "RemoteMachine"}: infrastructure,
-		{Group: capi.Group, Kind: "Machine"}:                              "v1beta2",
+func TestLend_ForGivesANewMachineNoWeeklyHours(t *testing.T) {
+	const fresh = " --programs=comm:idea --cluster-name=child --k0s-version=1.34.1 --ssh-secret=ws-1-ssh --timezone=UTC"
+	for flags, want := range map[string]struct {
+		windows int
+		says    string
+	}{
+		"--for=1h" + fresh:     {0, "ws-2 is lent to child only this once, and has no weekly hours"},
+		fresh:                  {2, "every night from 19:00 to 7:00"},
+		"--for=1h --like=ws-1": {2, "joins now"},
 	} {
-		for version := range strings.FieldsSeq(versions) {
-			mapper.Add(kind.WithVersion(version), meta.RESTScopeNamespace)
-		}
-	}
-	child := capi.EmptyCluster(capi.V1Beta2)
-	child.SetNamespace("team-a")
-	child.SetName("child")
-	return discovered{newAPI(child), mapper}
-}
-
-func TestLend_WritesV1beta2OnlyWhereV1beta1IsGone(t *testing.T) {
-	const both, named = "v1beta1 v1beta2", "--cluster-name=child --k0s-version=1.34.1"
-	for name, tt := range map[string]struct{ bootstrap, infrastructure, flags, wantBootstrap, wantInfrastructure string }{
-		"both versions are served":     {both, both, named, "v1beta1", "v1beta1"},
-		"k0smotron is not installed":   {"", "", named, "v1beta1", "v1beta1"},
-		"v1beta1 is gone":              {"v1beta2", "v1beta2", named, "v1beta2", "v1beta2"},
-		"the Cluster is looked up":     {"v1beta2", "v1beta2", "--k0s-version=1.34.1", "v1beta2", "v1beta2"},
-		"one provider has dropped it":  {both, "v1beta2", named, "v1beta1", "v1beta2"},
-		"a server dry run":             {"v1beta2", "v1beta2", named + " --dry-run=server", "v1beta2", "v1beta2"},
-		"a client dry run is offline":  {"v1beta2", "v1beta2", named + " --dry-run=client", "v1beta1", "v1beta1"},
-		"a template keeps its version": {"v1beta2", "v1beta2", "--like=testdata/lend-1.7.1.yaml", "v1beta1", "v1beta1"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			command := append(strings.Fields("lend ws-2 --address=ws-2.test "+tt.flags), "--ssh-key", keyFile(t))
-			items := decode[v1alpha1.ScheduledMachineList](t, serving(tt.bootstrap, tt.infrastructure), command...).Items
-			spec := items[len(items)-1].Spec // a dry run prints the Secret first
-			require.Equal(t, "bootstrap.cluster.x-k8s.io/"+tt.wantBootstrap, spec.BootstrapSpec.APIVersion)
-			require.Equal(t, "infrastructure.cluster.x-k8s.io/"+tt.wantInfrastructure, spec.InfrastructureSpec.APIVersion)
-		})
+		api := withModel(t)
+		out, err := run(t, api, strings.Fields("lend ws-2 --address=ws-2.test "+flags)...)
+		require.NoError(t, err)
+		require.Contains(t, out, want.says)
+		schedule := stored(t, api, "ws-2").Spec.Schedule
+		require.Equal(t, want.windows == 0, schedule.IsEmpty(), flags)
+		require.Len(t, schedule.Windows, want.windows, flags)
+		require.Equal(t, flags != fresh, schedule.OpenUntil != nil, flags)
 	}
 }
 
-// unanswered is a RESTMapper whose discovery of v1beta1 fails.
-type unanswered struct{ meta.RESTMapper }
-
-func (u unanswered) RESTMapping(kind schema.GroupKind, versions ...string) (*meta.RESTMapping, error) {
-	if slices.Contains(versions, "v1beta1") {
-		return nil, errors.New("the server is currently unable to handle the request")
+func TestLend_NeedsForToCopyAMachineWithoutHours(t *testing.T) {
+	api := newAPI()
+	lend := func(args string) error {
+		_, err := run(t, api, strings.Fields("lend "+args)...)
+		return err
 	}
-	return u.RESTMapper.RESTMapping(kind, versions...)
+	require.NoError(t, lend("ws-1 --address=ws-1.test --programs=comm:idea --cluster-name=child --k0s-version=1.34.1 --for=1h --ssh-key="+keyFile(t)))
+	for _, mode := range []string{"none", "client", "server"} {
+		require.ErrorContains(t, lend("ws-2 --address=ws-2.test --like=ws-1 --dry-run="+mode), "ws-2 would never be lent; give --for")
+	}
+	require.Equal(t, 1, decode[statusResult](t, api, "status").Phases["Pending"])
+	require.NoError(t, lend("ws-2 --address=ws-2.test --like=ws-1 --for=2h"))
+	require.True(t, stored(t, api, "ws-2").Spec.Schedule.IsEmpty())
+	require.NoError(t, lend("ws-2 --address=ws-2.test --like=ws-1"), "it exists")
 }
 
-func TestLend_KeepsV1beta1IfItsDiscoveryFails(t *testing.T) {
-	api := serving("v1beta1 v1beta2", "v1beta1 v1beta2")
-	spec := decode[v1alpha1.ScheduledMachineList](t, discovered{api, unanswered{api.RESTMapper()}},
-		"lend", "ws-2", "--address=ws-2.test", "--cluster-name=child", "--k0s-version=1.34.1", "--ssh-key", keyFile(t)).Items[0].Spec
-	require.Equal(t, "bootstrap.cluster.x-k8s.io/v1beta1", spec.BootstrapSpec.APIVersion)
-	require.Equal(t, "infrastructure.cluster.x-k8s.io/v1beta1", spec.InfrastructureSpec.APIVersion)
+func TestLend_CopiesNoHostKey(t *testing.T) {
+	const annotation = "5spot.finos.org/host-key"
+	api := withModel(t)
+	model := stored(t, api, "ws-1")
+	model.Annotations = map[string]string{annotation: "the key of ws-1"}
+	require.NoError(t, api.Update(t.Context(), model))
+	for _, template := range []string{"--like=ws-1", like(t, "\nmetadata:", "\nmetadata:\n  annotations: {"+annotation+": the key of ws-1}")} {
+		out, err := run(t, api, "lend", "ws-2", "--address=ws-2.test", "--dry-run", "-o=yaml", template)
+		require.NoError(t, err)
+		require.Contains(t, out, "name: ws-2")
+		require.NotContains(t, out, annotation)
+	}
 }
 
 func TestLend_NamesAFieldWithTheWrongType(t *testing.T) {
@@ -95,7 +83,7 @@ func TestLend_NamesAFieldWithTheWrongType(t *testing.T) {
 		"priority: 1.5":                             "spec.priority contains a number where an integer is expected" + correct,
 	} {
 		template := templateWith(t, "{name: key}", field)
-		_, err := run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "--like", template)
+		_, err := run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "--for=1h", "--like", template)
 		require.EqualError(t, err, "--like "+template+": "+want)
 		_, err = run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "--like", template, "--host-networking=Shared")
 		require.EqualError(t, err, "--like "+template+": "+want)
@@ -109,7 +97,7 @@ func TestLend_NamesAFieldThatIsNoObject(t *testing.T) {
 
 // Scripts may correct the manifest before they apply it.
 func TestLend_PrintsAManifestWithTheWrongType(t *testing.T) {
-	out, err := run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "-o=yaml", "--like", templateWith(t, "{name: key}", "memoryReserve: 0"))
+	out, err := run(t, nil, "lend", "s1", "--address=s1.test", "--dry-run=client", "-o=yaml", "--for=1h", "--like", templateWith(t, "{name: key}", "memoryReserve: 0"))
 	require.NoError(t, err)
 	require.Contains(t, out, "memoryReserve: 0\n")
 }

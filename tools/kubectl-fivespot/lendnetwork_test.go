@@ -25,5 +25,5 @@ func TestLend_HostNetworking(t *testing.T) {
 		require.Contains(t, notes, tt.notes)
 	}
 	manifest, _ := dryRun(t, "", "ws-2", "--address=ws-2.test", "--ssh-secret=key")
-	require.NotContains(t, manifest, "hostNetworking", "an earlier CRD would reject the field")
+	require.NotContains(t, manifest, "hostNetworking")
 }

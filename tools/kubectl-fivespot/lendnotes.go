@@ -99,6 +99,7 @@ func (o *lendOptions) programNotes() (notes []string) {
 			name = command
 		}
 		switch {
+		case reclaim.CheckEntry(fmt.Sprint(entry)) != nil: // Build refuses it
 		case pasted.MatchString(name), hasDashedLines && dashed.MatchString(name):
 			notes = append(notes, fmt.Sprintf("Warning: %.40q is matched with its punctuation; remove that if it comes from a pasted list.", entry))
 		case looksLikeSeveral(name):
@@ -154,16 +155,6 @@ func (o *lendOptions) versionNotes() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("Warning: --k0s-version %.40q cannot be downloaded; give a release of k0s, for example v1.36.3+k0s.2.", o.k0sVersion)}
-}
-
-// defaultListNotes points out that new machines get the default programs, which match too much.
-func (o *lendOptions) defaultListNotes(machines []*lend.Machine) []string {
-	if o.programs != nil || o.like != "" || !slices.ContainsFunc(machines, func(m *lend.Machine) bool { return !m.Exists }) {
-		return nil
-	}
-	return []string{"Note: without --programs, killIfCommands is [idea, steam], so commands such as `less ideas.md` also reclaim the machine. " +
-		"For IntelliJ IDEA and Steam games, use --programs 'comm:idea,comm:fsnotifier,com.intellij.idea.Main,/reaper SteamLaunch', " +
-		"or edit the field of an existing machine. docs/reference/matching.md has more entries."}
 }
 
 // keptNotes points out that --for has opened machines to which the other flags did not apply.

@@ -1,8 +1,8 @@
 package main
 
 import (
-	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -53,8 +53,7 @@ func TestLend_KeepsTheItemsOfAList(t *testing.T) {
 
 func TestLend_WarnsOfListsThatItCannotRead(t *testing.T) {
 	for _, value := range []string{
-		"[idea, steam", "[idea],[steam]", "[idea steam]", "[idea; steam]", "{idea,steam}", "(idea, steam)", "idea|steam", "[st]team",
-		`[\"idea\",\"steam\"]`, "`comm:idea,comm:code`", "-idea\n-steam", "killIfCommands:",
+		"[idea steam]", "(idea, steam)", "`comm:idea,comm:code`", "-idea\n-steam", "killIfCommands:",
 	} {
 		_, notes := lentPrograms(t, "--programs", value)
 		require.Contains(t, notes, "Warning: ", value)
@@ -91,24 +90,33 @@ func TestLend_DoesNotWarnOfValidEntries(t *testing.T) {
 	}
 }
 
-// The sample, from which lend takes its other defaults, lists different programs.
-func TestLend_KeepsItsReleasedProgramsAndSuggestsBetterOnes(t *testing.T) {
-	entries, notes := lentPrograms(t)
-	require.Equal(t, []string{"idea", "steam"}, entries)
-	suggested := regexp.MustCompile(`--programs '(.*)'`).FindStringSubmatch(notes)
-	require.NotNil(t, suggested, notes)
+func TestLend_NeedsProgramsForANewMachine(t *testing.T) {
+	api := withModel(t)
+	const flags = " --ssh-secret=ws-1-ssh --cluster-name=child --k0s-version=1.34.1"
+	var suggested []string
+	for _, mode := range []string{"none", "client", "server"} {
+		_, err := run(t, api, strings.Fields("lend ws-2 --address=ws-2.test --dry-run="+mode+flags)...)
+		require.ErrorContains(t, err, "ws-2 needs --programs")
+		suggested = regexp.MustCompile(`--programs '(.*)'`).FindStringSubmatch(err.Error())
+	}
+	require.Equal(t, 1, decode[statusResult](t, api, "status").Phases["Pending"])
+	entries, notes := lentPrograms(t, "--programs", suggested[1])
+	require.Contains(t, entries, "comm:code")
+	require.Empty(t, notes)
 
-	ofSample, notes := lentPrograms(t, "--like=../../deploy/samples/scheduledmachine.yaml")
-	require.Empty(t, notes)
-	entries, notes = lentPrograms(t, "--programs", suggested[1])
-	require.Equal(t, ofSample, entries)
-	require.Empty(t, notes)
+	out, err := run(t, api, strings.Fields("lend ws-1 --address=ws-1.test:2222"+flags)...)
+	require.NoError(t, err)
+	require.Contains(t, out, "unchanged")
 }
 
-// The sample has newer API versions. The file is the output of 1.7.1.
-func TestLend_KeepsItsReleasedManifest(t *testing.T) {
-	released, err := os.ReadFile("testdata/lend-1.7.1.yaml")
-	require.NoError(t, err)
-	manifest, _ := dryRun(t, "", "ws-1", "--address=ws-1.test", "--ssh-secret=key", "--timezone=UTC", "--namespace=team-a")
-	require.Equal(t, string(released), manifest)
+func TestLend_RefusesEntriesThatCannotMatch(t *testing.T) {
+	for _, flag := range []string{
+		"--programs=[idea, steam", "--programs=[idea],[steam]", "--programs={idea,steam}", "--programs=idea|steam", "--programs=comm:idea,studio*",
+		"--programs=[idea; steam]", "--programs=[st]team", `--programs=[\"idea\",\"steam\"]`,
+		"--programs=comm:/bin/code", "--programs=kubelet", like(t, `"comm:idea"`, `"idea*"`),
+	} {
+		manifest, notes := lendOffline(t, flag)
+		require.Empty(t, manifest, flag)
+		require.Regexp(t, `^the program "`, notes, flag)
+	}
 }

@@ -38,7 +38,7 @@ func withSecret(data secretData) client.WithWatch {
 
 // waysToGive returns the arguments of lend that give ws-1 a key, by flag and by column.
 func waysToGive(t *testing.T, key string) [][]string {
-	const lend = "lend --cluster-name=child --k0s-version=1.34.1 "
+	const lend = "lend --programs=comm:idea --cluster-name=child --k0s-version=1.34.1 "
 	return [][]string{
 		append(strings.Fields(lend+"ws-1 --address=ws-1.test --ssh-key"), key),
 		append(strings.Fields(lend+"--from"), file(t, "name,address,ssh-key\nws-1,ws-1.test,"+key)),

@@ -62,8 +62,12 @@ func TestManual_ShowsTheRealOutput(t *testing.T) {
 	i.await(t, func(s v1alpha1.ScheduledMachineStatus) bool {
 		return s.Phase == v1alpha1.PhaseDisabled && s.Reclaim.ReturnsAt != nil
 	})
-	timeline, status, heldOut := i.shows(t, "timeline ws-1"), i.shows(t, "status"), i.getMachines(t)
+	timeline, status := i.shows(t, "timeline ws-1"), i.shows(t, "status")
 	inventory := i.shows(t, "lend --like ws-1 --for 1h --dry-run=server --from "+file(t, "name,address\nws-2,ws-2.example.org\nws-3,ws-3.example.org\n"))
+
+	shell := gitOps{&i.server, t.TempDir(), filepath.Dir(i.Management.Kubectl()) + ":" + os.Getenv("PATH")}
+	shell.sh(t, firstCommands(t, "start/tutorial.md", "6. Continue, or clean up"))
+	i.await(t, func(s v1alpha1.ScheduledMachineStatus) bool { return s.NextActivation != nil })
 
 	problems := func() string {
 		return regexp.MustCompile(`(?m)^ok .*\n( .*\n)*`).ReplaceAllString(i.shows(t, "check --probe-hosts=false"), "")
@@ -75,7 +79,7 @@ func TestManual_ShowsTheRealOutput(t *testing.T) {
 	broken := problems()
 
 	requireShown(t, "start/tutorial.md", healthy, lent, active, timeline, status)
-	requireShown(t, "reference/plugin.md", heldOut, broken, unfinished, inventory)
+	requireShown(t, "reference/plugin.md", broken, unfinished, inventory)
 }
 
 // shows returns the output of a command of the plugin in the namespace team-a.

@@ -61,7 +61,7 @@ func TestManual_CommandsWork(t *testing.T) {
 		}
 		const show = `kubectl -n team-c get sm -o jsonpath='{.items[*].spec.infrastructureSpec.spec.sshKeyRef.name}'`
 		shell.sh(t, "mkdir -p .ssh && printf new >.ssh/ws-1-new\nkubectl create namespace team-c\n"+commands("create secret"))
-		lend("lend ws-1 -n team-c --address ws-1.example.org --cluster-name child --k0s-version 1.34.1 --ssh-key " + keyFile(t))
+		lend("lend ws-1 -n team-c --address ws-1.example.org --cluster-name child --k0s-version 1.34.1 --programs comm:idea --ssh-key " + keyFile(t))
 		lend("lend ws-2 -n team-c --address ws-2.example.org --like ws-1")
 
 		shell.sh(t, commands("patch sm"))

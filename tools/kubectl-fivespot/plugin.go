@@ -59,7 +59,7 @@ func (p *plugin) command() *cobra.Command {
 schedules after a reclaim. The plugin connects to the management cluster with
 your kubeconfig and your permissions.`,
 		Example: `  kubectl fivespot check -n team-a
-  kubectl fivespot lend ws-1 --address ws-1.example.org --ssh-key key
+  kubectl fivespot lend ws-2 --address ws-2.example.org --like ws-1
   kubectl fivespot status -A`,
 		SilenceErrors: true,
 		SilenceUsage:  true,

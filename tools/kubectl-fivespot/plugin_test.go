@@ -59,7 +59,35 @@ func reclaimed(at time.Time, reason string) func(*v1alpha1.ScheduledMachine) {
 func newAPI(objects ...client.Object) client.WithWatch {
 	scheme := runtime.NewScheme()
 	utilruntime.Must(errors.Join(v1alpha1.AddToScheme(scheme), corev1.AddToScheme(scheme)))
-	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.ScheduledMachine{}).Build()
+	return servingBothVersions(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.ScheduledMachine{}).Build())
+}
+
+// servingBothVersions converts the unstructured objects of lend, which the fake client does not do.
+func servingBothVersions(api client.WithWatch) client.WithWatch {
+	convert := func(object runtime.Object, request func() error) error {
+		if kind := object.GetObjectKind().GroupVersionKind(); kind.Group == v1alpha1.GroupVersion.Group {
+			object.GetObjectKind().SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind.Kind))
+			defer object.GetObjectKind().SetGroupVersionKind(kind)
+		}
+		return request()
+	}
+	return interceptor.NewClient(api, interceptor.Funcs{
+		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+			return convert(object, func() error { return c.Get(ctx, key, object, options...) })
+		},
+		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
+			return convert(list, func() error { return c.List(ctx, list, options...) })
+		},
+		Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {
+			return convert(object, func() error { return c.Create(ctx, object, options...) })
+		},
+		Patch: func(ctx context.Context, c client.WithWatch, object client.Object, patch client.Patch, options ...client.PatchOption) error {
+			return convert(object, func() error { return c.Patch(ctx, object, patch, options...) })
+		},
+		Apply: func(ctx context.Context, c client.WithWatch, object runtime.ApplyConfiguration, options ...client.ApplyOption) error {
+			return convert(object.(runtime.Object), func() error { return c.Apply(ctx, object, options...) })
+		},
+	})
 }
 
 func aroundPatches(api client.WithWatch, around func(patch func() error) error) client.Client {
@@ -99,7 +127,7 @@ func decode[T any](t *testing.T, api client.Client, args ...string) T {
 func TestCommands_RejectInvalidArguments(t *testing.T) {
 	api := newAPI(machine("ws-1"), machine("ws-2", reclaimed(noon, "process-match: java")))
 	for command, want := range map[string][]string{
-		`unexpected second name "steam"; write lists without spaces, as in --programs idea,steam, and lend several hosts with --from`: {"lend", "ws-1", "--programs", "idea,", "steam"},
+		`unexpected second name "steam"; write lists without spaces, as in --programs comm:idea,comm:code, and lend several hosts with --from`: {"lend", "ws-1", "--programs", "idea,", "steam"},
 
 		"there is no ScheduledMachine ws-9 in namespace team-a":                                              {"timeline", "ws-9"},
 		"ScheduledMachine ws-1 in namespace team-a has no timeline, because it has had no emergency removal": {"timeline", "ws-1"},

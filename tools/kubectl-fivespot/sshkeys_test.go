@@ -79,7 +79,7 @@ func keyWarnings(t *testing.T, api client.Client, args ...string) (warnings []st
 	var stdout, stderr strings.Builder
 	command := (&plugin{out: &stdout, now: time.Now, connect: func(clientcmd.ClientConfig) (client.Client, error) { return api, nil }}).command()
 	command.SetErr(&stderr)
-	command.SetArgs(append([]string{"--kubeconfig=/dev/null", "-n=team-a", "lend", "--cluster-name=child", "--k0s-version=1.34.1"}, args...))
+	command.SetArgs(append([]string{"--kubeconfig=/dev/null", "-n=team-a", "lend", "--programs=comm:idea", "--cluster-name=child", "--k0s-version=1.34.1"}, args...))
 	require.NoError(t, command.ExecuteContext(t.Context()))
 	require.NotContains(t, stdout.String(), rotationGuide)
 	for line := range strings.Lines(stderr.String()) {

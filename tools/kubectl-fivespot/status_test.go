@@ -79,7 +79,7 @@ func TestReturns_ExplainsWait(t *testing.T) {
 		"when spec.killSwitch is false":                func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true },
 		"when spec.schedule.enabled is true":           func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
 		"when spec.schedule is corrected":              func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Timezone = "Mars" },
-		"never: its schedule does not open again":      func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule = v1alpha1.Schedule{Cron: "* * 30 2 *"} },
+		"never: its schedule does not open again":      func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule = v1alpha1.Schedule{} },
 		"when spec.enabled is true":                    func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = ptr.To(false) },
 		"from 2026-12-17 22:00, when nights is active": func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule = nights },
 		"2026-12-17 23:00": func(sm *v1alpha1.ScheduledMachine) {

@@ -45,7 +45,7 @@ func (m *Machine) Objects() []*unstructured.Unstructured {
 // Build returns the objects of hosts. until, unless zero, is the time up to which their schedules
 // are open in any case.
 func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) ([]*Machine, error) {
-	if err := m.copyable(len(hosts)); err != nil {
+	if err := cmp.Or(m.copyable(len(hosts)), m.checkPrograms()); err != nil {
 		return nil, err
 	}
 	var machines []*Machine
@@ -76,7 +76,8 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 	return machines, errors.Join(errs...)
 }
 
-// build copies no labels and annotations: GitOps tools delete unknown objects that have theirs.
+// build copies no labels and annotations. GitOps tools delete unknown objects that have theirs, and
+// the annotation with the SSH host key belongs to one host.
 func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namespace string, until time.Time) (*Machine, error) {
 	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, origin: host.Origin}
 	machine.Object["spec"] = m.DeepCopy().Object["spec"]

@@ -1,8 +1,10 @@
 package lend
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -14,7 +16,7 @@ func (m Model) copyable(hosts int) error {
 	if m.Field("infrastructureSpec.kind") != "RemoteMachine" || m.Field("infrastructureSpec.spec.pool") != "" {
 		return fmt.Errorf("%s does not use a RemoteMachine with a fixed address; choose another template with --like", m.GetName())
 	}
-	if own := m.Field(address); own != "" && regexp.MustCompile(`\b`+regexp.QuoteMeta(own)+`\b`).MatchString(m.bootstrap()) {
+	if own := strings.TrimSuffix(m.Field(address), "."); own != "" && regexp.MustCompile(`\b`+regexp.QuoteMeta(own)+`\b`).MatchString(m.bootstrap()) {
 		return fmt.Errorf("%s has its address %s in spec.bootstrapSpec, too; use --like with a manifest that omits it", m.GetName(), own)
 	}
 	if flag := m.flagOfOneHost(); flag != "" && (hosts > 1 || m.stored()) {
@@ -34,15 +36,28 @@ func (m Model) Warnings(hosts int) (warnings []string) {
 	if days, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("schedule.except")...); len(days) > 0 && m.stored() {
 		warnings = append(warnings, "Note: spec.schedule.except is copied, with any days that the owner of "+m.GetName()+" has added.")
 	}
-	entries, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("killIfCommands")...)
-	for _, entry := range entries {
-		if err := reclaim.CheckEntry(entry); err != nil {
-			warnings = append(warnings, "Warning: the program "+err.Error()+" (the controller skips this entry)")
-		} else if doubt := reclaim.Doubt(entry); doubt != "" {
+	for _, entry := range m.programs() {
+		if doubt := reclaim.Doubt(entry); doubt != "" && reclaim.CheckEntry(entry) == nil {
 			warnings = append(warnings, "Warning: the program "+doubt)
 		}
 	}
 	return warnings
+}
+
+// checkPrograms returns an error for each entry of spec.killIfCommands that cannot match.
+func (m Model) checkPrograms() error {
+	var errs []error
+	for _, entry := range m.programs() {
+		if err := reclaim.CheckEntry(entry); err != nil {
+			errs = append(errs, fmt.Errorf("the program %w", err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (m Model) programs() []string {
+	entries, _, _ := unstructured.NestedStringSlice(m.Object, inSpec("killIfCommands")...)
+	return entries
 }
 
 // flagOfOneHost returns a flag of the kubelet that identifies a host, or "". It skips values that the

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,11 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
-// strict makes an API server with an earlier CRD reject a field instead of dropping it.
+// strict makes the API server reject an unknown field instead of dropping it.
 const strict = client.FieldValidation(metav1.FieldValidationStrict)
 
 // Validate compares machines with those of the namespace, and has the API server validate them. It
@@ -26,7 +24,8 @@ const strict = client.FieldValidation(metav1.FieldValidationStrict)
 // inventory can be used again after it has grown, unless that machine is being deleted.
 func Validate(ctx context.Context, c client.Client, namespace string, machines []*Machine) error {
 	fleet := &unstructured.UnstructuredList{}
-	fleet.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind + "List"))
+	fleet.SetAPIVersion(apiVersion)
+	fleet.SetKind(kind + "List")
 	if err := c.List(ctx, fleet, client.InNamespace(namespace)); err != nil {
 		return err
 	}
@@ -67,7 +66,7 @@ func (m *Machine) Create(ctx context.Context, c client.Client) error {
 	if err := m.provideSecret(ctx, c); err != nil {
 		return err
 	}
-	return explain(c.Create(ctx, m.DeepCopy(), strict, creator))
+	return c.Create(ctx, m.DeepCopy(), strict, creator)
 }
 
 func (m *Machine) provideSecret(ctx context.Context, c client.Client) error {
@@ -115,12 +114,5 @@ func (m *Machine) Open(ctx context.Context, c client.Client, until time.Time) er
 	if err != nil {
 		return err
 	}
-	return explain(c.Patch(ctx, m.Unstructured, client.RawPatch(types.MergePatchType, patch), strict))
-}
-
-func explain(err error) error {
-	if err != nil && strings.Contains(err.Error(), `unknown field "spec.`+openUntil) {
-		return errors.New("the CRD of this cluster is too old for --for; apply install-management.yaml of this release")
-	}
-	return err
+	return c.Patch(ctx, m.Unstructured, client.RawPatch(types.MergePatchType, patch), strict)
 }

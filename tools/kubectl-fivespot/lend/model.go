@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -25,6 +24,7 @@ import (
 )
 
 const (
+	apiVersion       = "5spot.finos.org/v1beta1"
 	kind             = "ScheduledMachine"
 	maxManifestBytes = 16 << 20
 )
@@ -45,38 +45,13 @@ func Sample() (Model, error) {
 	if err != nil {
 		return Model{}, err
 	}
-	model.remove("clusterName", "bootstrapSpec.spec.version", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone")
+	model.remove("clusterName", "bootstrapSpec.spec.version", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone", "killIfCommands")
 	model.SetNamespace("")
-	// Every released CRD serves this version, and users' kustomize patches may select it.
-	model.SetAPIVersion(v1alpha1.GroupVersion.String())
-	return model, model.Set(map[string]any{
-		// The released default. Unlike the sample's entries, it also works with controllers before 1.6.0.
-		"killIfCommands": []any{"idea", "steam"},
-		// Users' patches may add fields that only this version has, such as preStartCommands.
-		"bootstrapSpec.apiVersion":      "bootstrap.cluster.x-k8s.io/v1beta1",
-		"infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1",
-	})
+	return model, nil
 }
 
-// UseServedVersions moves each template of the sample to k0smotron's v1beta2 if the cluster serves
-// that version, and no longer serves v1beta1.
-func (m Model) UseServedVersions(mapper meta.RESTMapper) error {
-	fields := map[string]any{}
-	for _, template := range []string{"bootstrapSpec", "infrastructureSpec"} {
-		kind := schema.FromAPIVersionAndKind(m.Field(template+".apiVersion"), m.Field(template+".kind"))
-		served, err := capi.Serves(mapper, kind)
-		if err != nil {
-			break // the next request reports an unreachable cluster
-		}
-		if served {
-			continue
-		}
-		if newer, err := mapper.RESTMapping(kind.GroupKind(), "v1beta2"); err == nil {
-			fields[template+".apiVersion"] = newer.GroupVersionKind.GroupVersion().String()
-		}
-	}
-	return m.Set(fields)
-}
+// RemoveHours removes the weekly hours of the sample.
+func (m Model) RemoveHours() { m.remove("schedule.windows") }
 
 // Parse returns the first ScheduledMachine of a manifest, which may be a List, and UTF-16 as PowerShell
 // writes it.
@@ -103,8 +78,7 @@ func Parse(manifest io.Reader) (Model, error) {
 
 // Get returns an existing machine as a model.
 func Get(ctx context.Context, c client.Reader, key client.ObjectKey) (Model, error) {
-	model := Model{&unstructured.Unstructured{}}
-	model.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind))
+	model := Model{newObject(apiVersion, kind, key.Namespace, key.Name)}
 	err := c.Get(ctx, key, model.Unstructured)
 	return model.enabled(), err
 }
