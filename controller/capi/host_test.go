@@ -42,16 +42,17 @@ func TestBootstrap_RunsTheJoinCommandFirst(t *testing.T) {
 		spec := bootstrap.Object["spec"].(map[string]any)
 		require.Equal(t, []any{hostscripts.JoinCommand, "mine", hostscripts.DownloadCommand}, spec[field])
 		files := spec["files"].([]any)
-		require.Equal(t, map[string]any{"path": "/var/lib/k0s/images/a.tar", "content": "x"}, files[0])
+		require.Equal(t, map[string]any{"path": "/run/5spot-join/file-1", "content": "x"}, files[len(files)-1])
 		require.Equal(t, map[string]any{"path": "/run/5spot-join/data", "permissions": "0700", "content": `machine ws-1
+cluster team-a/child
 token /etc/k0s.token
 file /var/lib/k0s/images/a.tar
 uploaded /etc/k0smotron/k0s_install.sh
 uploaded /etc/haproxy/certs/ca.crt
 uploaded /etc/haproxy/certs/server.crt
 uploaded /etc/haproxy/certs/server.key
-uploaded /var/lib/k0s/images/a.tar
 created /usr/local/bin/k0s
+overwritten /usr/local/bin/k0s
 isolation Full
 program /usr/local/bin/k0s
 download https://get.k0s.sh
@@ -59,11 +60,13 @@ k0s-directory /var/lib/k0s
 port 10250
 free-port 10250
 clean-up controller
+owner present
+agent needed
 priority idle
 command $(id)
 argv '; touch /pwned; '
 argv $(id)
-`}, files[len(files)-1])
+`}, files[len(files)-2])
 	}
 }
 
@@ -97,7 +100,7 @@ func TestInfrastructure_CleansUpUnlessTheUserDoes(t *testing.T) {
 		require.NoError(t, err)
 		commands, _, err := unstructured.NestedStringSlice(infrastructure.Object, "spec", field)
 		require.NoError(t, err)
-		require.Equal(t, hostscripts.CleanUpCommands("ws-1"), commands)
+		require.Equal(t, hostscripts.CleanUpCommands("team-a/child/ws-1"), commands)
 		require.True(t, k0smotron.GetsCleanUp(sm))
 		require.True(t, k0smotron.CleanUpKillsPods(Machine(sm, V1Beta2)))
 

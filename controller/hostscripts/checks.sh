@@ -12,9 +12,11 @@ zfs_cache() {
 
 # reserved_memory prints the memory that pods cannot use. The default covers what is in use, plus a
 # sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
-# not start at all. The status is 3 if the memory in use is the cause.
+# not start at all. The status is 3 if the memory in use is the cause. Huge pages count twice: they
+# are in use, and the kubelet subtracts them from what remains.
 reserved_memory() {
   awk -v wanted="$(values reserve)" -v cache="$(zfs_cache)" '$1 == "MemTotal:" { total = $2 }
+    $1 == "Hugetlb:" { huge = $2 }
     $1 == "MemAvailable:" { used = total - $2 - cache + total / 16 }
     END {
       size["Mi"] = 1024; size["Gi"] = 1024 * 1024; size["M"] = 1e6 / 1024; size["G"] = 1e9 / 1024; size["%"] = total / 100
@@ -25,10 +27,11 @@ reserved_memory() {
       if (wanted == "") {
         reserve = (total / 4 > 4 * size["Gi"]) ? total / 4 : 4 * size["Gi"]
         if (reserve > total * 0.75) reserve = total * 0.75
+        if (reserve < huge + total / 16) reserve = huge + total / 16
       }
-      if (total - reserve < 256 * size["Mi"]) exit 1
+      if (total - huge - reserve < 256 * size["Mi"]) exit 1
       if (wanted == "" && reserve < used) reserve = used
-      if (total - reserve < 256 * size["Mi"]) exit 3
+      if (total - huge - reserve < 256 * size["Mi"]) exit 3
       printf "%dMi\n", reserve / 1024
     }' "$root/proc/meminfo"
 }
@@ -41,30 +44,22 @@ k0s_directories() {
   done
 }
 
-# foreign_file DIRECTORY prints a file in it that k0smotron has not uploaded. In the directories that
-# k0s and the kubelet have by default, what has the name of their own files is theirs.
-foreign_file() {
-  case $1 in
-    /var/lib/kubelet) return ;;
-    /var/lib/k0s) own='bin containerd images kubelet* pki worker-profile.yaml' ;;
-    *) own='' ;;
-  esac
-  top=$root$1
-  set --
-  set -f
-  for name in $own; do set -- "$@" -o -path "$top/$name"; done
-  set +f
-  find "$top" \( -name lost+found "$@" \) -prune -o ! -type d -print 2>/dev/null | while IFS= read -r file; do
-    if ! is_uploaded "$file"; then
-      printf '%s\n' "${file#"$root"}"
-      break
-    fi
-  done
+# foreign_files prints the files in the directories of k0s that the clean-up does not keep.
+foreign_files() {
+  kept=$(taken_by_reset | while IFS= read -r file; do printf '%s\n' "$(resolved "$root${file%/*}/")/${file##*/}"; done)
+  k0s_directories | while IFS= read -r path; do find "$root$path" ! -type d 2>/dev/null; done | grep -vxF -e "$kept"
 }
 
-# is_uploaded FILE reports whether it is one of the user's files, under any name.
-is_uploaded() {
-  values file | while IFS= read -r path; do resolved "$root$path"; done | grep -qxF "$1"
+# check_directories refuses if the clean-up would delete or unmount something.
+check_directories() {
+  disk=$(k0s_directories | mounts_in | head -n 1)
+  if [ -n "$disk" ]; then
+    refuse "$FOREIGN_FILES" "the clean-up would unmount ${disk#"$root"}; mount it at the data directory itself, or elsewhere with --data-dir and --kubelet-root-dir below it"
+  fi
+  foreign=$(foreign_files | head -n 1)
+  if [ -n "$foreign" ]; then
+    refuse "$FOREIGN_FILES" "the clean-up would delete ${foreign#"$root"}; move it, or give --data-dir and --kubelet-root-dir empty directories"
+  fi
 }
 
 # on_battery reports whether the host discharges a battery of its own, and not that of a mouse. A
@@ -90,7 +85,10 @@ gets_own_network() {
   if [ -n "$(values mac)" ]; then
     return 0
   fi
-  grep -qs '^NetworkNamespacePath=/' "$drop_ins"/*.conf && [ "$(systemd_version)" -ge 242 ]
+  {
+    grep -h '' "$drop_ins"/*.conf
+    user_files | grep -n "^${drop_ins#"$root"}/.*[.]conf$" | while IFS=: read -r number _; do grep '' "$here/file-$number"; done
+  } 2>/dev/null | grep -q '^NetworkNamespacePath=/' && [ "$(systemd_version)" -ge 242 ]
 }
 
 # check_network refuses if the cluster cannot share the network of the host.
@@ -147,19 +145,9 @@ check_host() {
   if [ -z "$(values disk-thresholds)" ] && ! skips disk; then
     check_disks
   fi
-  foreign=$(k0s_directories | while IFS= read -r path; do foreign_file "$path"; done | head -n 1)
-  if [ -n "$foreign" ]; then
-    refuse "$FOREIGN_FILES" "the clean-up would delete $foreign; move it, or give --data-dir and --kubelet-root-dir empty directories"
-  fi
+  check_directories
   if on_battery; then
     refuse "$ON_BATTERY" "it runs on battery"
-  fi
-}
-
-check_uploads() {
-  missing=$(values file | while IFS= read -r file; do [ -e "$root$file" ] || printf '%s ' "$file"; done)
-  if [ -n "$missing" ]; then
-    refuse "$UNCHECKED" "an earlier clean-up has just removed ${missing}and the next attempt uploads it again"
   fi
 }
 
@@ -170,5 +158,5 @@ reserve_memory() {
     3) refuse "$MEMORY_IN_USE" "running programs leave pods less than 256Mi of memory; close some, or set spec.memoryReserve" ;;
   esac
   reserve=$(values reserve)
-  refuse "$RESERVE_TOO_LARGE" "spec.memoryReserve ${reserve:-by default} leaves pods less than 256Mi of its memory; set a lower value"
+  refuse "$RESERVE_TOO_LARGE" "spec.memoryReserve ${reserve:-by default} leaves pods less than 256Mi of its memory outside of huge pages; set a lower value, or reserve fewer huge pages"
 }

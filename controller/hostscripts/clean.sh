@@ -30,13 +30,18 @@ remove_pod_networks() {
   done
 }
 
-# mounts_in_k0s prints the mounts through which k0s reset would delete, the innermost first. The data
-# directory itself can be a disk for k0s.
-mounts_in_k0s() {
-  for directory in "$data_dir" ${kubelet_option:+"$kubelet_dir"} "$root/run/k0s"; do
-    mounts_at "$directory"
-  done | grep -vxF "$(mount_name "$data_dir")" | sort -r
+# mounts_in prints the mounts at and below the directories on its input. The first is the data
+# directory, which itself can be a disk for k0s.
+mounts_in() {
+  IFS= read -r first || return 0
+  mounts_at "$root$first" | grep -vxF "$(mount_name "$root$first")"
+  while IFS= read -r directory; do
+    mounts_at "$root$directory" | grep -vxF "$(mount_name "$root$first")"
+  done
 }
+
+# mounts_in_k0s prints the mounts through which k0s reset would delete, the innermost first.
+mounts_in_k0s() { printf "%s\n" "${data_dir#"$root"}" ${kubelet_option:+"$kubelet_option"} /run/k0s | mounts_in | sort -r; }
 
 # unmount_volumes fails if a mount remains.
 unmount_volumes() {
@@ -91,6 +96,10 @@ reset_k0s() {
 
 has_record() { [ "$(recorded machine)" = "$machine" ]; }
 
+# is_lent_elsewhere reports whether the record names another namespace or cluster. Machines of two
+# teams can have the same name and the same host.
+is_lent_elsewhere() { [ -n "${cluster-}" ] && recorded cluster | grep -qvxF "$cluster"; }
+
 # shellcheck source=/dev/null
 load_record() { . "$record/files.sh" && . "$record/network.sh" && . "$record/units.sh"; }
 
@@ -140,6 +149,10 @@ restore_host() {
 # a k0s that was installed for this Machine: the owner can have a k0s worker, and several Machines
 # can have the same address. A host that joined under an earlier version has no record.
 clean_up() (
+  if is_lent_elsewhere; then
+    echo "This host is lent to $(recorded cluster), not to $cluster: nothing is removed" >&2
+    return 0
+  fi
   installed=true
   if ! read_unit || [ -z "$words" ]; then
     installed=false owner=$(recorded machine) owner=${owner:-$machine}
@@ -148,6 +161,7 @@ clean_up() (
     echo "k0s on this host belongs to ${owner:-its owner}, not to Machine $machine: it is not removed" >&2
     if has_record && load_record; then
       remove_units
+      [ ! -s "$record/replaced" ] || restore_replaced
       remove_guard
     fi
     return 0

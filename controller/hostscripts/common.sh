@@ -98,6 +98,14 @@ owner_has_kubernetes() {
 
 owner_has_k0s_controller() { [ -e "$units/k0scontroller.service" ] || [ -e "$root/var/lib/k0s/pki/ca.key" ]; }
 
+# ask_owner repeats the check for /etc/5spot/keep and the listed programs. If that refuses, k0s must
+# not start, and the file "leaving" has the status.
+ask_owner() {
+  sh "$record/join.sh" "$root" check-owner >/dev/null && return
+  echo $? >"$record/leaving"
+  return 1
+}
+
 # write_existing VALUE FILE... writes a value into those files of the kernel that exist.
 write_existing() {
   value=$1

@@ -13,13 +13,15 @@ sessions() {
 
 # desk_obstacle prints why the desk is not free, or nothing. It adds the login of k0smotron, in which
 # this script runs, to the data, so that the agent does not take the clean-up for the owner's login.
+# Later checks, which run outside of that login, read it from there.
 desk_obstacle() {
   if ! all=$(sessions); then
     echo "logind does not answer"
     return
   fi
   ancestors
-  printf '%s\n' "$all" | awk -v ancestors="$started_by" -v data="$here/data" -v proc="$root/proc/" '
+  printf '%s\n' "$all" | awk -v ancestors="$started_by" -v data="$here/data" -v proc="$root/proc/" -v login="$(values login | tail -n 1)" '
+    BEGIN { split(login, known, " "); user = known[1]; host = known[2] }
     # A shell that was opened as another user belongs to the session in which it was opened. Below a
     # system service, such as a remote access tool that bypasses logind, there is no such session.
     function nested(i,  machinectl) {

@@ -12,23 +12,27 @@ SHARED_DIRECTORIES='/var/lib/kubelet /etc/k0s/containerd.d /etc/k0s /etc/cni/net
   /run/netns /run/nri /run/media /media
   /usr/libexec /etc/5spot /var/lib/5spot-reclaim-agent /etc/systemd/system/k0sworker.service.d'
 
-# taken_by_reset ROOT prints the files that k0s reset deletes, even if k0s has not created them.
+# taken_by_reset prints the files that k0s reset may delete although the host has them before the join.
 taken_by_reset() {
   printf '/etc/cni/net.d/%s\n' 10-calico.conflist calico-kubeconfig 10-kuberouter.conflist
-  for bundle in "$1"/var/lib/k0s/images/*; do printf '%s\n' "${bundle#"$1"}"; done
+  for bundle in "$root"/var/lib/k0s/images/*; do printf '%s\n' "${bundle#"$root"}"; done
+  user_files
 }
 
-# copy_files FROM TO copies the files named on its input that exist in FROM but not in TO. Image
-# bundles are large, so it links them where possible.
+# is_there PATH also reports a link whose target is missing.
+is_there() { [ -e "$1" ] || [ -L "$1" ]; }
+
+# copy_files FROM TO copies the files and links named on its input that exist in FROM but not in TO.
+# Image bundles are large, so it links them where possible.
 copy_files() {
   while IFS= read -r file; do
-    if [ ! -f "$1$file" ] || [ -e "$2$file" ]; then
+    if { [ ! -f "$1$file" ] && [ ! -L "$1$file" ]; } || is_there "$2$file"; then
       continue
     fi
     mkdir -p "$2${file%/*}"
     case $file in
-      */images/*) ln "$1$file" "$2$file" 2>/dev/null || cp -p "$1$file" "$2$file" ;;
-      *) cp -p "$1$file" "$2$file" ;;
+      */images/*) ln "$1$file" "$2$file" 2>/dev/null || cp -pP "$1$file" "$2$file" ;;
+      *) cp -pP "$1$file" "$2$file" ;;
     esac || return 1
   done
 }
@@ -40,9 +44,9 @@ nanoseconds() { stat -c "$1" "$2" 2>/dev/null | sed -n 's/^\([0-9]*\).*:[0-9]*\.
 # born_since NANOSECONDS PATH reports whether a file is known to be created at that time or later.
 born_since() { [ "$(nanoseconds '%W %w' "$2")" -ge "$1" ]; } 2>/dev/null
 
-# list_uploads TOKEN prints those of the files named on its input that k0smotron has created rather
-# than overwritten, with their checksums and new directories. It writes the token first, and the
-# token's directory just before.
+# list_uploads TOKEN prints those of k0smotron's own files, named on its input, that it has created
+# rather than overwritten, with their checksums and new directories. It writes the token first, and
+# the token's directory just before.
 list_uploads() {
   since=$(nanoseconds '%Y %y' "$root$1")
   if [ -z "$since" ]; then
@@ -92,7 +96,7 @@ record_files() {
   recorded directory | while IFS= read -r path; do
     stat -c '%a %u:%g %n' "$root$path" 2>/dev/null
   done >"$record/directories"
-  taken_by_reset "$root" | copy_files "$root" "$record/kept"
+  taken_by_reset | copy_files "$root" "$record/kept"
 }
 
 # is_new LIST LINE reports whether a line is missing from a list of the record. It fails without that
@@ -147,6 +151,19 @@ remove_new() {
   done
 }
 
+# empty_directories deletes what the user's commands or a failed k0s reset have left in the directories
+# of k0s. The join has found nothing else in them, and the next one would refuse.
+empty_directories() {
+  if [ ! -e "$record/replaced" ] || [ -e "$root/run/k0s/status.sock" ] || [ -n "$(recorded directory | mounts_in)" ]; then
+    return
+  fi
+  recorded directory | while IFS= read -r path; do
+    if [ "$path" != /var/lib/kubelet ] || ! owner_has_kubernetes; then
+      rm -rf "$root$path" 2>/dev/null
+    fi
+  done
+}
+
 # restore_directories creates the directories for k0s again that the host had before the join.
 restore_directories() {
   while read -r mode user path; do
@@ -166,15 +183,18 @@ restore_files() {
   fi
   if ! owner_has_k0s_controller; then
     recorded created | while IFS= read -r file; do remove_new "rm -f" "$file"; done
+    empty_directories
   fi
+  restore_replaced
   # An installer that is killed at its start leaves this, and no agent that could uninstall it.
   rm -f "$root/var/lib/5spot-reclaim-agent/servers"
   restore_directories
-  taken_by_reset "$record/kept" | copy_files "$record/kept" "$root"
-  remove_new rmdir $SHARED_DIRECTORIES
+  (cd "$record/kept" 2>/dev/null && find . ! -type d | cut -c 2-) | copy_files "$record/kept" "$root"
   # k0smotron derives this file from a key that it uploads for a control plane behind an ingress.
   if grep -q ' /etc/haproxy/certs/server.key$' "$record/uploads"; then
     rm -f "$root/etc/haproxy/certs/server.pem"
   fi
-  remove_uploads <"$record/uploads"
+  grep -v '^directory ' "$record/uploads" | remove_uploads
+  grep '^directory ' "$record/uploads" | sort -r | remove_uploads
+  remove_new rmdir $SHARED_DIRECTORIES
 }

@@ -1,13 +1,13 @@
 #!/bin/sh
 # Ends the pods on a signal of the agent, and cleans a lent host that k0smotron does not clean, as
-# after a power cut or a change of its address. An API server outage alone triggers neither.
-# Usage: guard.sh watch|before-k0s [ROOT]. ROOT replaces / in tests.
+# after a power cut or a change of its address. Until an agent has armed, it also watches for the owner.
+# Usage: guard.sh watch|stand-in|before-k0s [ROOT]. ROOT replaces / in tests.
 # shellcheck source-path=SCRIPTDIR disable=SC2030,SC2031
 here=${0%/*} root=${2-} in_guard=true
 . "$here/clean.sh"
 . "$here/files.sh"
 . "$here/units.sh"
-machine=$(recorded machine)
+machine=$(recorded machine) has_owner=$(recorded owner)
 
 # Seconds between two checks, before and after the Node has registered.
 JOIN_INTERVAL=2 INTERVAL=10
@@ -19,6 +19,8 @@ REGISTER_LIMIT=600 INSTALL_LIMIT=3600
 # Seconds for which the API server may reject the kubelet's credential, and have a certificate that
 # the kubelet does not trust. The latter is also what a captive portal looks like.
 REJECTED_LIMIT=300 UNTRUSTED_LIMIT=3600
+# Seconds for which a host with an owner may be awake without an answer, and that one request may take.
+SILENCE_LIMIT=43200 REQUEST_LIMIT=8
 
 setting() { sed -n "s/^ *$1: //p" "$data_dir/kubelet.conf"; }
 
@@ -32,14 +34,16 @@ pem() {
   printf '%s\n' "$file"
 }
 
+kubectl() { limit $((REQUEST_LIMIT * 5 / 2)) "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" --request-timeout=${REQUEST_LIMIT}s "$@"; }
+
 # get PATH prints the answer of the API server. curl is cheaper than the kubectl in k0s, but the host
 # may lack it, and before 7.86 it ignores the address ranges in NO_PROXY.
 get() {
-  if body=$(system curl -q --silent --max-time 8 --cacert "$(pem certificate-authority)" \
+  if body=$(system curl -q --silent --max-time $REQUEST_LIMIT --cacert "$(pem certificate-authority)" \
     --cert "$(pem client-certificate)" --key "$(pem client-key)" "$(setting server)$1"); then
     printf '%s\n' "$body"
   else
-    limit 20 "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" --request-timeout=8s get --raw "$1" 2>&1
+    kubectl get --raw "$1" 2>&1
   fi
   rm -f "$record"/*.$$
 }
@@ -91,7 +95,7 @@ read_node() {
   name=$(node_name)
   answer=$(get "/api/v1/nodes/$name?pretty=false")
   case $answer in
-    '{"kind":"Node",'*'"uid":"'*'"'*) compare_uid ;;
+    '{"kind":"Node",'*'"uid":"'*'"'*) compare_uid && note_agent ;;
     '{"kind":"Status",'*"nodes \\\"$name\\\" not found"* | *"(NotFound): nodes \"$name\" not found") node=missing ;;
     *'"code":40'[13]* | *"(Unauthorized)"* | *"must be logged in"* | *"(Forbidden)"*) node=rejected ;;
     *x509:*) node=untrusted ;;
@@ -110,6 +114,15 @@ compare_uid() {
   if [ -s "$record/node" ] && [ "$(cat "$record/node")" != "$uid" ]; then
     node=replaced
   fi
+}
+
+# note_agent ends stand_in once the Node has an armed agent or shell tool, or a label that turns them off.
+note_agent() {
+  case $answer in
+    *'\"state\":\"armed\"'* | *'\"state\":\"request'*) touch "$record/armed" ;;
+    *'/reclaim-agent":"enabled"'*) ;;
+    *'/reclaim-agent":"'*) touch "$record/armed" ;;
+  esac
 }
 
 # profile_reserves prints systemReserved of the worker profile, in the form "cpu=100m,memory=2Gi,".
@@ -205,14 +218,51 @@ listen() {
 }
 
 # start_listening also reaps the processes. On cgroup v1, systemd may otherwise wait 90 s for them.
-# Clean-up commands of the user get a host on which k0s and its DaemonSets still run.
 start_listening() {
   listeners=''
   trap 'kill $listeners; wait $listeners 2>/dev/null' EXIT
   listen reclaim on_reclaim
-  if [ "$(recorded clean-up)" = controller ]; then
-    listen node-deleted on_deleted
+  listen node-deleted on_deleted
+  if [ -n "$(recorded agent)" ]; then
+    sh "$0" stand-in "$root" &
+    listeners="$listeners $!"
   fi
+}
+
+# owner_objects sets reason if the owner wants the machine and no agent acts for him. Before the Node
+# has registered, no pod runs, and a request could not be stored.
+owner_objects() {
+  is_installed && [ -s "$data_dir/kubelet.conf" ] || return 1
+  reason=$(sh "$here/join.sh" "$root" check-owner 2>/dev/null)
+  [ -n "$reason" ] && observe && [ ! -e "$record/armed" ] || return 1
+  [ "$node" != replaced ] && { [ "$node" != missing ] || [ -s "$record/node" ]; }
+}
+
+# stand_in does the work of an agent that has never armed: it ends the pods, and requests a reclaim.
+stand_in() {
+  REQUEST_LIMIT=1
+  until owner_objects; do
+    system sleep 1 && [ -d "$record" ] && [ ! -e "$record/armed" ] && [ ! -e "$record/leaving" ] || return 0
+  done
+  end_pods "the owner needs the machine, and no agent has armed: $reason" &
+  REQUEST_LIMIT=8 key=5spot.finos.org/reclaim at=$(date -u +%Y-%m-%dT%H:%M:%SZ)
+  until kubectl annotate --overwrite node "$name" "$key-requested=true" "$key-reason=$reason" "$key-requested-at=$at"; do
+    system sleep 2 || break
+    [ -s "$data_dir/kubelet.conf" ] || break
+  done
+  wait
+}
+
+# has_vanished reports whether the API server has not answered for too long. It adds up the time on the
+# disk, across boots. A longer step than a minute is a jump of the clock, as after a suspend.
+has_vanished() {
+  before=${now-} now=$(date +%s)
+  if [ "$node" != unknown ] && [ "$node" != untrusted ]; then
+    [ ! -e "$record/silence" ] || rm "$record/silence"
+    return 1
+  fi
+  echo $((now - ${before:-$now})) >>"$record/silence"
+  awk -v limit=$SILENCE_LIMIT '$1 > 0 && $1 <= 60 { sum += $1 } END { exit sum < limit }' "$record/silence"
 }
 
 leave() {
@@ -247,6 +297,9 @@ decide() {
     rejected) leave_after $REJECTED_LIMIT "the API server rejects its credential" ;;
     untrusted) leave_after $UNTRUSTED_LIMIT "the certificate of the API server is not trusted" ;;
   esac
+  if [ -n "$has_owner" ] && has_vanished; then
+    leave "the API server has not answered for 12 hours"
+  fi
   if owner_is_unheard; then
     unheard=$((unheard + pause))
   else
@@ -282,7 +335,7 @@ watch() {
 }
 
 # before_k0s fails if the Node was deleted while k0s did not run, because the kubelet would register
-# it again.
+# it again. At the first start, it also fails if the owner has objected since the join began.
 before_k0s() {
   node=unknown
   if [ -s "$record/node" ]; then
@@ -295,6 +348,7 @@ before_k0s() {
   # At the first start, commands of the user may have renamed the host, the files of the join are no
   # longer needed, and the units must survive a power cut. Later files belong to the next attempt.
   if [ -e "$root/run/5spot-join/cgroup-flags" ]; then
+    ask_owner || return 1
     printf 'hostname %s\n' "$(uname -n)" >>"$record/data"
     rm -rf "$root/run/5spot-join"
     limit 10 sync "$units/k0sworker.service" "$record/data"
@@ -305,6 +359,8 @@ before_k0s() {
 
 if [ "$1" = watch ]; then
   watch
+elif [ "$1" = stand-in ]; then
+  stand_in
 else
   before_k0s
 fi

@@ -151,7 +151,7 @@ func TestGuard_EndsKubeletAndPodsWhenItsNodeIsDeleted(t *testing.T) {
 	const kill = "sys/fs/cgroup/kubepods/cgroup.kill"
 	onEachShell(t, func(t *testing.T, path string) {
 		h := newWorkstation(t, path)
-		h.lend(t, Join{ControllerCleansUp: true})
+		h.lend(t, Join{}) // with clean-up commands of the user
 		h.guard(t, "watch", present)
 		h.touch(t, kill)
 		kubelet := exec.CommandContext(t.Context(), "sleep", "600")
@@ -221,15 +221,6 @@ func TestGuard_KillsOnlyTheRuntimeOfK0s(t *testing.T) {
 			require.EqualError(t, cmd.Wait(), "signal: "+end)
 		}
 	})
-}
-
-func TestGuard_LeavesDeletedNodeToCleanUpOfUser(t *testing.T) {
-	t.Parallel()
-	h := newWorkstation(t, os.Getenv("PATH"))
-	h.lend(t, Join{})
-	h.guard(t, "watch", present)
-	require.True(t, h.has("var/lib/5spot-host/reclaim"))
-	require.False(t, h.has("var/lib/5spot-host/node-deleted"))
 }
 
 // Before 7.86, curl sends requests for the addresses in NO_PROXY to the proxy, which refuses them.
@@ -330,4 +321,31 @@ func TestGuard_KeepsUploadsOfNextAttemptWhileK0sRestarts(t *testing.T) {
 	h.touch(t, directory+"/clean.sh")
 	require.Zero(t, h.guard(t, "before-k0s"))
 	require.True(t, h.has(directory+"/clean.sh"))
+}
+
+func TestGuard_CleansHostOfOwnerAfterTwelveSilentHours(t *testing.T) {
+	long(t)
+	t.Parallel()
+	silence := slices.Repeat([]string{""}, 5) // four steps of the clock
+	for name, test := range map[string]struct {
+		hasOwner bool
+		step     string
+		boots    [][]string
+		lent     bool
+	}{
+		"one boot":          {true, "30", [][]string{silence}, true},
+		"two boots":         {true, "30", [][]string{silence, silence}, false},
+		"a server":          {false, "30", [][]string{silence, silence}, true},
+		"an answer":         {true, "30", [][]string{silence, {present}, silence, silence}, true},
+		"a night suspended": {true, "50000", [][]string{silence, silence}, true},
+	} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.lend(t, Join{HasOwner: test.hasOwner})
+		h.write(t, "var/lib/5spot-host/silence", strings.Repeat("30\n", 12*120-8))
+		h.program(t, "date", "echo >>clock; echo $(($(wc -l <clock) * "+test.step+"))")
+		for _, answers := range test.boots {
+			h.guard(t, "watch", answers...)
+		}
+		h.requireLent(t, test.lent, name)
+	}
 }

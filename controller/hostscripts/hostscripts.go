@@ -5,7 +5,9 @@ package hostscripts
 
 import (
 	"embed"
+	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -58,21 +60,26 @@ var scripts embed.FS
 
 // Join describes how a host joins. All values reach the host as data that no shell evaluates.
 type Join struct {
-	Machine        string
+	Machine string
+	// Cluster is the namespace and name of the Machine's cluster, as "team-a/child".
+	Cluster        string
 	KillIfCommands []string
 	// HasOwner means that the machine is not a server.
 	HasOwner bool
+	// NeedsAgent means that the guard watches for the owner until an agent has armed.
+	NeedsAgent bool
 	// LendWhileLocked is spec.lendWhileLocked.
 	LendWhileLocked bool
 	// Token is the path of the join token.
 	Token string
-	// Files are the user's files. They survive the reset of an earlier Machine's k0s.
+	// Files are the paths of the user's files. k0smotron has to upload them to StagedPath.
 	Files []string
-	// Uploaded are files that k0smotron may write before JoinCommand, and Created those that it may
-	// write afterwards. The clean-up removes those that the host did not have before.
+	// Uploaded are k0smotron's own files, which it may write before JoinCommand, and Created those that
+	// it may write afterwards. The clean-up removes those that the host did not have before.
 	Uploaded, Created []string
-	// ControllerCleansUp means that the Machine uses CleanUpCommands, not custom ones. Only then
-	// does the guard end the pods as soon as the Node is deleted.
+	// Overwritten is the path to which k0smotron downloads k0s. The clean-up restores what was there.
+	Overwritten string
+	// ControllerCleansUp means that the Machine uses CleanUpCommands, not custom ones.
 	ControllerCleansUp bool
 	// Idle creates the slice with the lowest priority.
 	Idle bool
@@ -109,12 +116,20 @@ type File struct {
 	Path, Content, Permissions string
 }
 
-// JoinFiles returns the files that JoinCommand needs.
+// StagedPath returns the path to which Join.Files[index] is uploaded. JoinCommand puts the file in
+// place after its checks, because k0smotron would overwrite a file of the owner before them.
+func StagedPath(index int) string { return directory + "/file-" + strconv.Itoa(index+1) }
+
+// JoinFiles returns the files that JoinCommand needs. They have to be uploaded before the user's, so
+// that their directory gets their mode.
 func JoinFiles(join Join) []File {
 	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
-	files := []File{{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode}}
-	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "firewall.sh", "checks.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
+	files := []File{
+		{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode},
+		{Path: directory + "/files.sh", Content: code("files.sh") + code("replace.sh"), Permissions: mode},
+	}
+	for _, name := range []string{"network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "firewall.sh", "checks.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
 		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
 	files = append(files, dedicatedFiles(join)...)
@@ -136,10 +151,12 @@ func data(join Join, config reclaim.Config) string {
 		}
 	}
 	write("machine", join.Machine)
+	write("cluster", join.Cluster)
 	write("token", join.Token)
 	write("file", join.Files...)
 	write("uploaded", join.Uploaded...)
 	write("created", join.Created...)
+	write("overwritten", join.Overwritten)
 	write("reserve", join.MemoryReserve)
 	write("isolation", join.Isolation)
 	write("mac", join.MACAddress)
@@ -169,19 +186,22 @@ func switches(join Join) (lines string) {
 	add(join.LendWhileLocked, "desk lend-while-locked")
 	add(join.ControllerCleansUp, "clean-up controller")
 	add(join.HasOwner, "owner present")
+	add(join.NeedsAgent, "agent needed")
 	add(join.Idle, "priority idle")
 	add(join.StandardKubeletDirectory, "kubelet-directory standard")
 	return lines
 }
 
 // CleanUpCommands returns the commands that remove the cluster from the host of a Machine. They
-// first kill the processes of its pods, so that the owner can use the CPUs within a second.
-func CleanUpCommands(machine string) []string {
+// first kill the processes of its pods, so that the owner can use the CPUs within a second. loan
+// is Join.Cluster, a slash and Join.Machine.
+func CleanUpCommands(loan string) []string {
+	cluster, machine := path.Split(loan)
 	// The token is still there if an upload has failed, so that JoinCommand has not run.
 	const rest = `clean_up
 if ! read_unit && [ ! -d "$record" ]; then rm -rf "$root/etc/k0s.token" "$root` + directory + `"; fi
 rm -f "$root` + directory + `-failed"`
-	return []string{"sh -c 'machine=$1 root=${2-}\n" + cleanUpCode() + rest + "' 5spot-clean-up " + machine}
+	return []string{"sh -c 'machine=$1 root=${2-} cluster=" + strings.TrimSuffix(cluster, "/") + "\n" + cleanUpCode() + rest + "' 5spot-clean-up " + machine}
 }
 
 // cleanUpCode returns clean.sh with all that it needs.

@@ -6,15 +6,16 @@
 #   76  /etc/5spot/keep exists
 #   77  the host could not be checked
 #   80 to 91  an attempt has just failed; see start.sh
-#   103 to 120  the causes that are named below
-# Usage: join.sh [ROOT]. ROOT replaces / in tests. The file "data" in the same directory has one
-# value per line, after a key.
+#   103 to 119  the causes that are named below
+# Usage: join.sh [ROOT [check-owner]]. ROOT replaces / in tests. With check-owner, it only looks for
+# the causes 75 to 77, and prints the reason for a reclaim request. The file "data" in the same
+# directory has one value per line, after a key.
 # shellcheck source-path=SCRIPTDIR
 PROGRAM_RUNS=75 KEPT=76 UNCHECKED=77
 ON_BATTERY=103 MEMORY_IN_USE=104 DISK_FULL=105 FIREWALL_AT_RISK=106 FIREWALL_UNTESTED=107
 PORT_IN_USE=108 OTHER_K0S=109 OTHER_KUBELET=110 FOREIGN_FILES=111 RESERVE_TOO_LARGE=112
 NO_MOUNT_NAMESPACE=113 PATH_HIDDEN=114 NO_NFTABLES=115 WRITE_FAILED=116 RESET_FAILED=117
-TOOL_MISSING=118 FIREWALL_UNLISTED=119 HUGE_PAGES=120
+TOOL_MISSING=118 FIREWALL_UNLISTED=119
 here=${0%/*} root=${1-}
 . "$here/clean.sh"
 
@@ -51,8 +52,7 @@ read_status() {
 }
 
 # is_owners reports whether a process can belong to the owner. It excludes zombies, processes that
-# the kernel started, container runtimes, the system's updates and avahi. Pods of this cluster do not
-# run before the machine has joined.
+# the kernel started, container runtimes, the system's updates and avahi.
 is_owners() {
   case $comm in k0s | kubelet | containerd | containerd-shim | crio | conmon | runc | crun | "runc:["* | 5spot-reclaim-a) return 1 ;; esac
   if is_system_service "$1"; then return 1; fi
@@ -198,15 +198,26 @@ ancestors() {
   done
 }
 
-# refuse_program ENTRY PID exits with PROGRAM_RUNS. The name of the process goes to the journal only:
-# it may be a program that is not listed, which the cluster must not learn about. Arguments are never
-# logged, because they may contain secrets.
+# of_cluster PID... prints those that belong to the cluster's pods, to k0s or to our units. It reads
+# all of them at once, so that a tenant cannot delay the search with many processes.
+of_cluster() (
+  groups=$(read_unit && each_pod_cgroup print_cgroup cpu)
+  cd "$root/proc" || exit
+  printf '%s/cgroup\n' "$@" | xargs grep -lsF -e "${groups:-/k0sworker.service}" -e /k0sworker.service -e .slice/5spot- | tr -cs 0-9 ' '
+)
+
+print_cgroup() { printf ':/%s\n' "${1#"$top"}" | tr -s /; }
+
+# refuse_program ENTRY PID prints the reason for a reclaim request, and exits with PROGRAM_RUNS. The
+# name of the process goes to the journal only: it may be a program that is not listed, which the
+# cluster must not learn about. Arguments are never logged, because they may contain secrets.
 refuse_program() {
   case $1 in
     "argv "*) part=arguments cause="a program whose arguments contain ${1#* }" ;;
     *) part=name cause=${1#* } ;;
   esac
   say "Process $2 ($comm) matches \"${1#* }\" of spec.killIfCommands by its $part" 2>/dev/null
+  printf 'process-match: %s\n' "${1#* }"
   refuse $PROGRAM_RUNS "$cause runs (process $2)"
 }
 
@@ -219,13 +230,16 @@ check_programs() {
   [ $# -gt 0 ] || return 0
   pids=$(candidates) || exit
   ancestors
+  # shellcheck disable=SC2086 # one argument for each process
+  ignored=$started_by$(of_cluster $pids)
   for pid in $pids; do
+    case $ignored in *" $pid "*) continue ;; esac
     process=$root/proc/$pid
     read_process "$process"
     for entry; do
-      if ! matches "$entry" || ! is_owners "$process"; then continue; fi
-      case $started_by in *" ${process##*/} "*) continue 2 ;; esac
-      refuse_program "$entry" "$pid"
+      if matches "$entry" && is_owners "$process"; then
+        refuse_program "$entry" "$pid"
+      fi
     done
   done
 }
@@ -241,8 +255,32 @@ repeat_failure() {
   rm -f "$root/run/5spot-join-failed"
 }
 
+# check_owner refuses while the owner keeps or uses the machine.
+check_owner() {
+  if [ -e "$root/etc/5spot/keep" ]; then
+    echo "keep: /etc/5spot/keep exists"
+    refuse $KEPT "/etc/5spot/keep exists; remove it to lend the machine again"
+  elif [ ! -r "$root/proc/1/comm" ]; then
+    refuse $UNCHECKED "the processes in /proc cannot be read"
+  fi
+  # The check runs in its own process, because reading the arguments of a process can block.
+  desk_is_free || timeout -s KILL 60 sh "$0" "$root" check-programs </dev/null
+  status=$?
+  if [ $status = $PROGRAM_RUNS ]; then
+    explain_desk
+    exit $status
+  elif [ $status != 0 ]; then
+    refuse $UNCHECKED "the check for programs of killIfCommands failed with status $status"
+  fi
+}
+
 if [ "${2-}" = check-programs ]; then
   check_programs
+  exit
+fi
+. "$here/desk.sh"
+if [ "${2-}" = check-owner ]; then
+  check_owner
   exit
 fi
 . "$here/files.sh"
@@ -252,36 +290,21 @@ fi
 . "$here/firewall.sh"
 . "$here/checks.sh"
 . "$here/prepare.sh"
-. "$here/desk.sh"
 trap withdraw EXIT
 for tool in sed tr readlink timeout awk grep xargs find sort; do
   if ! command -v $tool >/dev/null; then
     refuse $TOOL_MISSING "the program $tool is missing"
   fi
 done
-machine=$(values machine)
+machine=$(values machine) cluster=$(values cluster)
 if [ -z "$machine" ]; then
   refuse $UNCHECKED "$here/data cannot be read"
 fi
 repeat_failure
 reset_left_over
-if [ -e "$root/etc/5spot/keep" ]; then
-  refuse $KEPT "/etc/5spot/keep exists; remove it to lend the machine again"
-elif [ ! -w "$root/etc" ]; then
+check_owner >/dev/null
+if [ ! -w "$root/etc" ]; then
   refuse $WRITE_FAILED "/etc cannot be written"
-elif [ ! -r "$root/proc/1/comm" ]; then
-  refuse $UNCHECKED "the processes in /proc cannot be read"
 fi
-# The check runs in its own process, because reading the arguments of a process can block.
-desk_is_free || timeout -s KILL 60 sh "$0" "$root" check-programs </dev/null
-status=$?
-case $status in
-  0) ;;
-  "$PROGRAM_RUNS")
-    explain_desk
-    exit $status
-    ;;
-  *) refuse $UNCHECKED "the check for programs of killIfCommands failed with status $status" ;;
-esac
 prepare_host
 trap - EXIT

@@ -21,8 +21,13 @@ func (h host) join(t *testing.T, killIfCommands ...string) (status int, output s
 func (h host) joinAs(t *testing.T, join Join) (status int, output string) {
 	t.Helper()
 	join.Machine, join.Token = "ws-1", "/etc/k0s.token"
-	for _, path := range slices.Concat([]string{join.Token}, join.Files, join.Uploaded) {
+	for _, path := range slices.Concat([]string{join.Token}, join.Uploaded) {
 		h.write(t, path, "of the new Machine")
+	}
+	for i := range join.Files {
+		if !h.has(StagedPath(i)) {
+			h.write(t, StagedPath(i), "of the new Machine")
+		}
 	}
 	if h.has("token") {
 		h.write(t, join.Token, h.read(t, "token"))

@@ -83,7 +83,17 @@ func TestJoin_RefusesWhatWouldHarmOwner(t *testing.T) {
 	}{
 		"foreign file":         {map[string]string{"srv/scratch/bin/tool": ""}, "would delete /srv/scratch/bin/tool;", StatusForeignFiles},
 		"foreign file in k0s":  {map[string]string{"var/lib/k0s/backup.tar": ""}, "would delete /var/lib/k0s/backup.tar;", StatusForeignFiles},
-		"files of k0s":         {map[string]string{"var/lib/k0s/images/a.tar": "", "var/lib/k0s/bin/runc": "", "srv/scratch/lost+found/1": ""}, "", 0},
+		"image bundle":         {map[string]string{"var/lib/k0s/images/a.tar": ""}, "", 0},
+		"older bundles":        {map[string]string{"var/lib/k0s/images/old/a.tar": ""}, "would delete /var/lib/k0s/images/old/a.tar;", StatusForeignFiles},
+		"another runc":         {map[string]string{"var/lib/k0s/bin/runc": ""}, "would delete /var/lib/k0s/bin/runc;", StatusForeignFiles},
+		"seccomp profile":      {map[string]string{"var/lib/kubelet/seccomp/a.json": ""}, "would delete /var/lib/kubelet/seccomp/a.json;", StatusForeignFiles},
+		"recovered file":       {map[string]string{"srv/scratch/lost+found/1": ""}, "would delete /srv/scratch/lost+found/1;", StatusForeignFiles},
+		"disk for the data":    {map[string]string{"proc/mounts": "sdb ROOT/srv/scratch ext4\n"}, "", 0},
+		"disk below the data":  {map[string]string{"proc/mounts": "sdb ROOT/srv/scratch/containerd ext4\n"}, "would unmount /srv/scratch/containerd;", StatusForeignFiles},
+		"disk for the kubelet": {map[string]string{"proc/mounts": "sdb ROOT/var/lib/kubelet ext4\n"}, "would unmount /var/lib/kubelet;", StatusForeignFiles},
+		"huge pages":           {map[string]string{"proc/meminfo": "MemTotal: 33554432 kB\nMemAvailable: 15000000 kB\nHugetlb: 16777216 kB\n"}, "fewer huge pages", StatusReserveTooLarge},
+		"huge pages and a VM":  {map[string]string{"proc/meminfo": "MemTotal: 33554432 kB\nMemAvailable: 9000000 kB\nHugetlb: 8388608 kB\n"}, "close some", StatusMemoryInUse},
+		"few huge pages":       {map[string]string{"proc/meminfo": "MemTotal: 33554432 kB\nMemAvailable: 24000000 kB\nHugetlb: 8388608 kB\n"}, "", 0},
 		"port":                 {map[string]string{"proc/net/tcp6": socket}, "the kubelet's port 10250", StatusPortInUse},
 		"connection":           {map[string]string{"proc/net/tcp": "0: 0100007F:280A 0100007F:9C40 06 0\n"}, "", 0},
 		"battery":              {map[string]string{supply + "BAT0/status": "Discharging\n", supply + "AC/online": "0\n"}, "it runs on battery", StatusOnBattery},
@@ -97,9 +107,9 @@ func TestJoin_RefusesWhatWouldHarmOwner(t *testing.T) {
 		h.touch(t, "srv/scratch/images/a.tar")
 		require.NoError(t, os.Symlink("scratch", h.root+"/srv/link"))
 		for path, content := range test.files {
-			h.write(t, path, content)
+			h.write(t, path, strings.ReplaceAll(content, "ROOT", h.root))
 		}
-		status, output := h.joinAs(t, Join{Directories: []string{"/srv/link", "/var/lib/k0s"}, Files: []string{"/srv/link/images/a.tar"}, KubeletPort: "10250"})
+		status, output := h.joinAs(t, Join{Directories: []string{"/srv/link", "/var/lib/k0s", "/var/lib/kubelet"}, Files: []string{"/srv/link/images/a.tar"}, KubeletPort: "10250"})
 		require.Equal(t, test.status, status, "%s: %s", name, output)
 		require.Equal(t, test.says == "", h.has("var/lib/5spot-host"), name)
 		require.Contains(t, output, test.says, name)

@@ -17,11 +17,11 @@ withdraw() {
 # k0smotron has already written the new files, and the clean-up would delete them.
 reset_left_over() {
   read_unit
-  if [ "$owner" != "$machine" ] && ! has_record; then
+  if is_lent_elsewhere || { [ "$owner" != "$machine" ] && ! has_record; }; then
     return
   fi
   say "Removing what is still installed for an earlier Machine"
-  new_files=$(values token && values file && values uploaded)
+  new_files=$(values token && values uploaded)
   printf '%s\n' "$new_files" | copy_files "$root" "$here/kept"
   if ! clean_up; then
     refuse "$RESET_FAILED" "k0s is still installed for an earlier Machine, because k0s reset failed or a volume cannot be unmounted"
@@ -36,14 +36,14 @@ write_record() {
   rm -rf "$record"
   mkdir -p "$record" || return 1
   chmod 700 "$record" || return 1
-  for script in clean files network units guard protect start; do
+  for script in clean files network units guard protect start join desk; do
     cp "$here/$script.sh" "$record" || return 1
   done
   if [ -n "$(values mac)" ]; then
     cp "$here/dedicated.sh" "$here/lease.sh" "$record" || return 1
   fi
   {
-    grep -E '^(owner|token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download|skip-check) ' "$here/data"
+    grep -E '^(cluster|owner|agent|command|argv|desk|token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download|skip-check) ' "$here/data"
     printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
     k0s_directories | sed 's/^/directory /'
     if gets_own_network; then
@@ -77,7 +77,6 @@ install_units() {
 
 prepare_host() {
   check_host
-  check_uploads
   reserve_memory
   check_isolation
   if ! write_record; then
@@ -91,6 +90,10 @@ prepare_host() {
   if ! install_units; then
     clean_up
     refuse "$WRITE_FAILED" "the systemd units cannot be installed in $units"
+  fi
+  if ! place_files; then
+    clean_up
+    refuse "$WRITE_FAILED" "$file cannot be written, or the earlier one cannot be kept as $(aside "$file")"
   fi
   eviction_flags >"$here/eviction-flags"
   if ! has_own_network; then

@@ -25,7 +25,6 @@ const (
 	StatusResetFailed      = 117
 	StatusToolMissing      = 118
 	StatusFirewallUnlisted = 119
-	StatusHugePages        = 120
 )
 
 // Checks of JoinCommand that do not apply to every cluster.

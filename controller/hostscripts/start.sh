@@ -1,6 +1,7 @@
 #!/bin/sh
 # Finds out why a join fails. k0smotron reports only an exit status, and counts a k0s that exits at
 # its start as a success. A host that fails is cleaned.
+#   75 to 77  the owner has objected since the first check; see join.sh
 #   80  the download server for k0s does not answer
 #   81  k0s exits
 #   82  k0s exits, and the host has cgroup v1
@@ -14,15 +15,16 @@ NO_DOWNLOAD=80 K0S_EXITS=81 CGROUP_V1=82 NO_API_SERVER=83 NO_ADDRESS=84
 START_LIMIT=15
 here=${0%/*} root=${2-}
 . "$here/clean.sh"
+. "$here/files.sh"
 machine=$(recorded machine)
 
-# fail STATUS TEXT stores the status, which join.sh repeats for a while.
+# fail STATUS TEXT stores the status, which join.sh repeats for a while unless it can check the cause.
 fail() {
   { logger -t 5spot-join -- "The join has failed: $2"; } 2>/dev/null
   printf '%s\n' "$2" >&2
   clean_up
   rm -rf "$root/run/5spot-join"
-  echo "$1 $(date +%s)" >"$root/run/5spot-join-failed"
+  [ "$1" -lt $NO_DOWNLOAD ] || echo "$1 $(date +%s)" >"$root/run/5spot-join-failed"
   exit "$1"
 }
 
@@ -66,9 +68,13 @@ check_service() {
 
 check_k0s() {
   read_unit || return 0
+  note_download
+  [ -d "$root/run/systemd/system" ] || ask_owner # otherwise the guard does, before k0s starts
   server=$({ base64 -d <"$root$(recorded token)" | gunzip | sed -n 's/^ *server: *//p'; } 2>/dev/null)
   for _ in $(seq $((START_LIMIT * 4))); do
-    if has_credential; then
+    if [ -s "$record/leaving" ]; then
+      fail "$(cat "$record/leaving")" "the check before the start of k0s has refused it"
+    elif has_credential; then
       return
     fi
     system sleep 0.25

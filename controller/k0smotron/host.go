@@ -73,12 +73,12 @@ func SSHAddress(infrastructure *unstructured.Unstructured) (host string, port in
 	return host, int(cmp.Or(number, defaultSSHPort)), ok
 }
 
-// addJoinCommand adds the files of the host check after the user's files, its commands around
+// addJoinCommand adds the files of the host check before the user's files, its commands around
 // the user's commands, and the kubelet's flags.
 func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured, skippedChecks []string) {
 	spec := bootstrap.Object["spec"].(map[string]any)
 	join := joinOf(sm, spec)
-	join.SkippedChecks = skippedChecks
+	join.SkippedChecks, join.Files = skippedChecks, stageFiles(spec)
 	addKubeletFlags(spec, join)
 	addNetworkLabels(sm, bootstrap)
 	var files []any
@@ -90,7 +90,7 @@ func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstr
 		before, after = "preStartCommands", "postStartCommands"
 	}
 	if userFiles, ok := listOf(spec, "files"); ok {
-		spec["files"] = slices.Concat(userFiles, files)
+		spec["files"] = slices.Concat(files, userFiles)
 	}
 	if userCommands, ok := listOf(spec, before); ok {
 		if isDedicated(sm) {
@@ -105,7 +105,7 @@ func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstr
 
 func addCleanUpCommands(sm *v1alpha1.ScheduledMachine, remoteMachine *unstructured.Unstructured) {
 	var commands []any
-	for _, command := range hostscripts.CleanUpCommands(sm.Name) {
+	for _, command := range hostscripts.CleanUpCommands(clusterOf(sm) + "/" + sm.Name) {
 		commands = append(commands, command)
 	}
 	remoteMachine.Object["spec"].(map[string]any)[cleanUpField(sm.Spec.InfrastructureSpec)] = commands

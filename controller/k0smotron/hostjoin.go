@@ -2,13 +2,12 @@ package k0smotron
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
@@ -22,14 +21,16 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	others, flags := splitArguments(bootstrap)
 	ownCgroups := strings.Contains(flags, "--cgroup-root=") || strings.Contains(flags, "--cgroups-per-qos=false")
 	remote := specOf(sm.Spec.InfrastructureSpec)
+	agentCheck, _ := sm.AgentCheck()
 	const ingress = "/etc/haproxy/certs/" // for a control plane behind an ingress
 	join := hostscripts.Join{
 		Machine:         sm.Name,
+		Cluster:         clusterOf(sm),
+		NeedsAgent:      len(sm.Spec.KillIfCommands) > 0 && agentCheck != v1alpha1.AgentCheckOff,
 		HasOwner:        sm.Spec.HasOwner(),
 		KillIfCommands:  sm.Spec.KillIfCommands,
 		LendWhileLocked: sm.Spec.LendWhileLocked,
 		Token:           fileIn(bootstrap["workingDir"], "/etc", "k0s.token"),
-		Files:           pathsOf(bootstrap),
 		Uploaded:        []string{fileIn(remote["workingDir"], "/etc/k0smotron", "k0s_install.sh"), ingress + "ca.crt", ingress + "server.crt", ingress + "server.key"},
 		Idle:            sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
 		MemoryReserve:   sm.Spec.MemoryReserve,
@@ -45,16 +46,17 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	join.OwnDiskThresholds = strings.Contains(arguments, "--profile") || strings.Contains(flags, "--eviction-hard")
 	standard := regexp.MustCompile(`-root-dir[= "']+/var/lib/kubelet/?(["'\s]|$)`)
 	join.StandardKubeletDirectory = standard.MatchString(arguments + flags)
-	if !GetsCleanUp(sm) {
-		return join // the user's clean-up commands may need the user's files and k0s
-	}
-	join.ControllerCleansUp = true
-	join.Uploaded = append(join.Uploaded, join.Files...)
-	if preInstalled, _ := bootstrap["preInstalledK0s"].(bool); !preInstalled {
-		join.Created = []string{join.Program}
+	join.ControllerCleansUp = GetsCleanUp(sm)
+	if bootstrap["preInstalledK0s"] != true {
+		join.Overwritten = join.Program
+		if join.ControllerCleansUp { // the user's clean-up commands may need k0s
+			join.Created = []string{join.Program}
+		}
 	}
 	return join
 }
+
+func clusterOf(sm *v1alpha1.ScheduledMachine) string { return sm.Namespace + "/" + sm.Spec.ClusterName }
 
 // KubeletPort returns the kubelet's --port in spec.bootstrapSpec, or else 10250. A port that a
 // worker profile sets or the shell computes is not known.
@@ -104,14 +106,20 @@ func fileIn(directory any, byDefault, name string) string {
 	return path.Join(cmp.Or(given, byDefault), name)
 }
 
-// pathsOf returns the paths of the files that k0smotron writes for the user.
-func pathsOf(bootstrap map[string]any) []string {
-	var paths []string
+// stageFiles redirects the uploads of the user's files to hostscripts.StagedPath, and returns their
+// own paths. Of several files with one path, the last one wins, as in k0smotron.
+func stageFiles(bootstrap map[string]any) (paths []string) {
 	files, _ := listOf(bootstrap, "files")
-	for _, file := range files {
-		if name, _, _ := unstructured.NestedString(map[string]any{"file": file}, "file", "path"); name != "" {
+	for _, entry := range files {
+		file, _ := entry.(map[string]any)
+		name, _ := file["path"].(string)
+		if name == "" || strings.ContainsAny(name, "\n\x00") {
+			continue
+		}
+		if name = path.Clean(name); !slices.Contains(paths, name) {
 			paths = append(paths, name)
 		}
+		file["path"] = hostscripts.StagedPath(slices.Index(paths, name))
 	}
 	return paths
 }
@@ -158,6 +166,22 @@ func splitArguments(bootstrap map[string]any) (others []any, flags string) {
 		valueFollows = found && value == ""
 	}
 	return others, b.String()
+}
+
+// ValidateArguments returns an error if the kubelet's flags cannot be merged into one argument.
+// k0smotron removes the quotes at both ends of the value, whether or not they are a pair.
+func ValidateArguments(sm *v1alpha1.ScheduledMachine) error {
+	if !GetsJoinCheck(sm) {
+		return nil
+	}
+	others, flags := splitArguments(specOf(sm.Spec.BootstrapSpec))
+	rest := regexp.MustCompile(`\\.|`+substitution).ReplaceAllString(flags, "")
+	unpaired := strings.Count(rest, `"`)%2 != 0 || strings.Count(rest, "'")%2 != 0
+	if unpaired || strings.Contains(fmt.Sprint(others...), kubeletArgument) {
+		return errors.New("spec.bootstrapSpec.spec.args: give " + kubeletArgument + " an item of its own, " +
+			`with quotes only around its whole value, such as ` + kubeletArgument + `="--port=10260 --v=2"`)
+	}
+	return nil
 }
 
 // withReserve adds memory to --system-reserved, in which the last value of a resource counts. The

@@ -92,7 +92,12 @@ func TestPastedScript_ReachesHostUnchanged(t *testing.T) {
 	sm := manifest(t, pastedSample)
 	require.NoError(t, ValidateNetworking(sm))
 	given, spec := specOf(sm.Spec.BootstrapSpec), extendedSpec(sm)
-	require.Subset(t, spec["files"], given["files"])
+	for i, entry := range given["files"].([]any) {
+		file := entry.(map[string]any)
+		require.Contains(t, fmt.Sprint(spec["files"]), "\nfile "+file["path"].(string)+"\n")
+		file["path"] = hostscripts.StagedPath(i)
+		require.Contains(t, spec["files"], file)
+	}
 	require.Equal(t, []any{hostscripts.JoinCommand, given["preK0sCommands"].([]any)[0], hostscripts.DownloadCommand}, spec["preK0sCommands"])
 	require.NotContains(t, fmt.Sprint(spec["files"]), "\nmac ")
 }

@@ -20,6 +20,7 @@ const (
 	DiskFull         JoinRefusalReason = "DiskFull"
 	FirewallAtRisk   JoinRefusalReason = "FirewallAtRisk"
 	FirewallUntested JoinRefusalReason = "FirewallUntested"
+	FirewallUnlisted JoinRefusalReason = "FirewallUnlisted"
 	PortInUse        JoinRefusalReason = "PortInUse"
 	OtherK0s         JoinRefusalReason = "OtherK0s"
 	OtherKubelet     JoinRefusalReason = "OtherKubelet"
@@ -60,6 +61,8 @@ func refusals() map[JoinRefusalReason]refusal {
 		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router would change its firewall, " +
 			"because a program is missing, fails or is too old (iptables before 1.8.9). " +
 			"Install, repair or upgrade the program that the journal names, or set spec.hostNetworking to Dedicated" + seeJournal},
+		FirewallUnlisted: {hostscripts.StatusFirewallUnlisted, "During a loan, the host's iptables would list the owner's rules without their ports, " +
+			"and saving them would open all ports. Upgrade iptables on the host, or set spec.hostNetworking to Dedicated" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port. " +
 			"Set --port in --kubelet-extra-args in spec.bootstrapSpec, or ask the host's owner to free the port" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
@@ -68,9 +71,9 @@ func refusals() map[JoinRefusalReason]refusal {
 		OtherKubelet: {hostscripts.StatusOtherKubelet, "Another Kubernetes installation on the host uses /var/lib/kubelet. " +
 			"Remove --kubelet-root-dir or --root-dir from spec.bootstrapSpec"},
 		ForeignFiles: {hostscripts.StatusForeignFiles, "A directory of k0s on the host contains other files, which the clean-up would delete. " +
-			"Move those files, or choose an empty directory in spec.bootstrapSpec" + seeJournal},
+			"Move those files and any mount below the directory, or choose an empty directory in spec.bootstrapSpec" + seeJournal},
 		ReserveTooLarge: {hostscripts.StatusReserveTooLarge, "The memory reserve leaves pods less than 256Mi on the host. " +
-			"Set a lower spec.memoryReserve"},
+			"Set a lower spec.memoryReserve, or reserve fewer huge pages on the host"},
 		NoMountNamespace: {hostscripts.StatusNoMountNamespace, "spec.hostIsolation needs a mount namespace, which the host cannot provide. " +
 			"Correct the host, or lower spec.hostIsolation to Mounts" + seeJournal},
 		PathHidden: {hostscripts.StatusPathHidden, "spec.hostIsolation hides a file that k0s needs. " +
@@ -137,7 +140,7 @@ func FailedPast(failureMessage, refusalMessage string) bool {
 	// refusal that ends by itself.
 	order := []JoinRefusalReason{
 		HostNotWritable, ToolMissing, ResetFailed, KeptByOwner, HostUnchecked, ProgramRuns, OtherK0s, OtherKubelet,
-		PortInUse, FirewallUntested, FirewallAtRisk, DiskFull, ForeignFiles, OnBattery, ReserveTooLarge, MemoryInUse,
+		PortInUse, FirewallUntested, FirewallAtRisk, FirewallUnlisted, DiskFull, ForeignFiles, OnBattery, ReserveTooLarge, MemoryInUse,
 	}
 	passed := order[:max(0, slices.Index(order, reason))]
 	return slices.ContainsFunc(passed, func(check JoinRefusalReason) bool { return check.Message() == CurrentMessage(refusalMessage) })

@@ -13,7 +13,7 @@ func TestJoinRefusal_NamesOneCauseAndWhoEndsIt(t *testing.T) {
 		true: {
 			77: "did not pass", 105: "disk", 106: "cannot save and restore", 107: "cannot test", 108: "kubelet's port",
 			109: "already has a k0s", 110: "/var/lib/kubelet", 111: "other files", 112: "memoryReserve", 113: "mount namespace",
-			114: "hides a file", 115: "Linux 5.5", 116: "writable", 117: "earlier loan", 118: "standard program",
+			114: "hides a file", 115: "Linux 5.5", 116: "writable", 117: "earlier loan", 118: "standard program", 119: "without their ports",
 		},
 	} {
 		for status, cause := range causes {

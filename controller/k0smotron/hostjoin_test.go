@@ -1,0 +1,37 @@
+package k0smotron
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+)
+
+func TestStageFiles_GivesEachPathOneUpload(t *testing.T) {
+	var files []any
+	for _, path := range []string{"/etc/a", ".docker/config.json", "/etc//a", "/etc/b\nisolation None"} {
+		files = append(files, map[string]any{"path": path})
+	}
+	require.Equal(t, []string{"/etc/a", ".docker/config.json"}, stageFiles(map[string]any{"files": files}))
+	for i, upload := range []int{0, 1, 0} {
+		require.Equal(t, map[string]any{"path": hostscripts.StagedPath(upload)}, files[i])
+	}
+}
+
+func TestValidateArguments_RefusesQuotesThatWouldBeCut(t *testing.T) {
+	for item, valid := range map[string]bool{
+		`--kubelet-extra-args="--port=10260 --v=2"`:                     true,
+		`--kubelet-extra-args='--port=10260'`:                           true,
+		`--kubelet-extra-args=--port="10260" --v=2`:                     true,
+		`--kubelet-extra-args="--node-ip=$(ip r | awk '{ print $9 }')"`: true,
+		`--kubelet-extra-args="--node-labels=a=$(echo "it's")"`:         true,
+		`--kubelet-extra-args=--port="10260"`:                           false,
+		`--kubelet-extra-args="--port='10260'"`:                         false,
+		`--kubelet-extra-args="--port=10260" --profile=desk`:            false,
+		`--profile=desk --kubelet-extra-args="--port=10260"`:            false,
+	} {
+		err := ValidateArguments(manifest(t, dedicatedSample, versionLine, "      args:\n        - >-\n          "+item))
+		require.Equal(t, valid, err == nil, "%s: %v", item, err)
+	}
+}
