@@ -109,12 +109,13 @@ func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Hold
 			meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
 		}
 		meta.SetStatusCondition(&status.Conditions, condition)
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
-		if holdup.Reason == v1alpha1.ReasonHostAway {
-			away := condition
-			away.Type = v1alpha1.ConditionHostAway
-			meta.SetStatusCondition(&status.Conditions, away)
+		if holdup.Reason != v1alpha1.ReasonHostAway {
+			meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
+			return
 		}
+		away := condition // a new message keeps the time from which the host is abandoned
+		away.Type = v1alpha1.ConditionHostAway
+		meta.SetStatusCondition(&status.Conditions, away)
 	})
 }
 

@@ -24,7 +24,7 @@ import (
 const (
 	// Interval is the interval at which a host that does not answer is checked.
 	Interval = 30 * time.Second
-	// AbandonDelay is how long the deletion of a Machine waits for its host.
+	// AbandonDelay is how long the deletion of a Machine waits for a host without volumes in use.
 	AbandonDelay = 7 * 24 * time.Hour
 
 	// timeout limits connecting. It is short, because each host that is off blocks a worker for as long.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 )
@@ -66,24 +65,23 @@ func TestGreets_AcceptsWhatSSHClientsAccept(t *testing.T) {
 }
 
 func TestGivenUp(t *testing.T) {
-	now := time.Date(2026, 4, 20, 7, 0, 0, 0, time.UTC)
 	machine := &unstructured.Unstructured{}
 	machine.SetUID("m-1")
 	for name, tt := range map[string]struct {
-		abandon string
-		since   *time.Time
-		want    bool
+		abandon           string
+		overdue, mayWrite bool
+		want              bool
 	}{
-		"first missed now":                 {"", nil, false},
-		"for six days":                     {"", ptr.To(now.Add(-6 * 24 * time.Hour)), false},
-		"for seven days":                   {"", ptr.To(now.Add(-7 * 24 * time.Hour)), true},
-		"abandoned":                        {"m-1", nil, true},
-		"an earlier Machine was abandoned": {"m-0", nil, false},
+		"for less than seven days":         {"", false, false, false},
+		"for seven days":                   {"", true, false, true},
+		"for seven days, with volumes":     {"", true, true, false},
+		"abandoned, with volumes":          {"m-1", false, true, true},
+		"an earlier Machine was abandoned": {"m-0", false, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			sm := &v1alpha1.ScheduledMachine{}
 			sm.Annotations = map[string]string{v1alpha1.AbandonAnnotation: tt.abandon}
-			require.Equal(t, tt.want, givenUp(sm, machine, tt.since, now))
+			require.Equal(t, tt.want, givenUp(sm, machine, tt.overdue, tt.mayWrite))
 		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -48,14 +49,22 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 		return Verdict{Answers: err == nil}, err
 	case machine == nil:
 		return Verdict{Waiting: waitingToCreate(address)}, nil
-	case givenUp(sm, machine, awaySince(sm), now):
+	}
+	away := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionHostAway)
+	overdue := away != nil && now.Sub(away.LastTransitionTime.Time) >= AbandonDelay
+	mayWrite := h.mayWrite(sm, node, away, now)
+	if givenUp(sm, machine, overdue, mayWrite) {
 		ctrl.LoggerFrom(ctx).Info("Abandoning a host that does not answer", "address", address)
 		return Verdict{GivenUp: true}, nil
 	}
-	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address), Unexplained: unexplained(sm, machine, node, address)}
+	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address, mayWrite), Unexplained: unexplained(sm, machine, node, address)}
+	if overdue && verdict.Unexplained == "" {
+		verdict.Unexplained = "Host " + address + " does not answer, and is not abandoned because it may still write to its volumes. " +
+			"Switch it on, or follow the condition HostAway"
+	}
 	if node != nil && node.Silent {
 		verdict.Silent, verdict.Off = true, h.knownOff(sm, node.Since, now)
-		if node.UsesVolumes() && !verdict.Off && !node.OutOfService {
+		if mayWrite {
 			verdict.Waiting = waitingForVolumes(sm, node.Since) + verdict.Waiting
 		}
 	}
@@ -112,11 +121,18 @@ func (h Hosts) knownOff(sm *v1alpha1.ScheduledMachine, silentSince, now time.Tim
 	return strings.EqualFold(confirmed, silentSince.UTC().Format(time.RFC3339)) || h.AssumeOffAfter > 0 && now.Sub(silentSince) >= h.AssumeOffAfter
 }
 
-func awaySince(sm *v1alpha1.ScheduledMachine) *time.Time {
-	if known := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionHostAway); known != nil {
-		return &known.LastTransitionTime.Time
+// keptForVolumes is part of the message of the condition HostAway while mayWrite is true.
+const keptForVolumes = "because its Node has volumes in use"
+
+// mayWrite reports whether a host has volumes and is not known to be off. Without its Node, they would
+// be attached to a second host. If the Node cannot be read, as after a restart of the controller, the
+// last result in the condition HostAway counts.
+func (h Hosts) mayWrite(sm *v1alpha1.ScheduledMachine, node *childcluster.Node, away *metav1.Condition, now time.Time) bool {
+	if node == nil {
+		return away != nil && strings.Contains(away.Message, keptForVolumes)
 	}
-	return nil
+	off := node.Silent && h.knownOff(sm, node.Since, now)
+	return node.UsesVolumes() && !off && !node.OutOfService
 }
 
 func waitingForVolumes(sm *v1alpha1.ScheduledMachine, since time.Time) string {
@@ -125,19 +141,23 @@ func waitingForVolumes(sm *v1alpha1.ScheduledMachine, since time.Time) string {
 }
 
 // givenUp reports whether the Machine has to be deleted although its host does not answer, because
-// of the annotation AbandonAnnotation or because AbandonDelay is over. since is when the host first
-// did not answer, or nil if that is now.
-func givenUp(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, since *time.Time, now time.Time) bool {
-	return sm.Annotations[v1alpha1.AbandonAnnotation] == string(machine.GetUID()) || since != nil && now.Sub(*since) >= AbandonDelay
+// of the annotation AbandonAnnotation, or because AbandonDelay is over and no volume is at risk.
+func givenUp(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, overdue, mayWrite bool) bool {
+	timedOut := overdue && !mayWrite
+	return timedOut || sm.Annotations[v1alpha1.AbandonAnnotation] == string(machine.GetUID())
 }
 
 // waitingToDelete returns the message of the condition HostAway for a Machine that has to be
 // deleted.
-func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) string {
-	return fmt.Sprintf("Host %s does not answer over SSH, so Machine %s stays until it does, or for %d days. That time can start again if its Node is Ready. "+
+func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string, mayWrite bool) string {
+	limit := fmt.Sprintf("or for %d days. That time can start again if its Node is Ready", AbandonDelay/(24*time.Hour))
+	if mayWrite {
+		limit = keptForVolumes
+	}
+	return fmt.Sprintf("Host %s does not answer over SSH, so Machine %s stays until it does, %s. "+
 		"If the address is wrong, correct it in %s %s. "+
 		"To abandon the host with k0s on it: kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot",
-		address, machine.GetName(), int(AbandonDelay/(24*time.Hour)), sm.Spec.InfrastructureSpec.Kind, capi.InfrastructureName(machine),
+		address, machine.GetName(), limit, sm.Spec.InfrastructureSpec.Kind, capi.InfrastructureName(machine),
 		sm.Namespace, sm.Name, v1alpha1.AbandonAnnotation, machine.GetUID())
 }
 
