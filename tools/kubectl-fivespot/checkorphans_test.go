@@ -22,7 +22,7 @@ func capiMachine(namespace, name, label string) string {
 }
 
 func TestCheck_WarnsOfAMachineWithoutItsScheduledMachine(t *testing.T) {
-	const orphaned = "the Machine has no ScheduledMachine, so its host stays lent and the owner cannot reclaim it"
+	const orphaned = "the Machine has no ScheduledMachine, so its host follows no schedule and is given back after an hour"
 	const advice = ` => if a restore or a move is under way, let it finish; .*lend the host again.*kubectl delete machine NAME -n team-a # docs/on-call.md#.*`
 	i := healthyInstallation(t)
 	// shows waits for a text in the output, because changes of roles and CRDs take effect with a delay.

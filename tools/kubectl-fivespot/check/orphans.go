@@ -9,7 +9,7 @@ import (
 )
 
 // orphans warns about the Machines that 5-Spot has created and whose ScheduledMachine is gone. The
-// controller leaves them alone, because a restore or a move can create the Machine first.
+// controller keeps them for an hour, because a restore or a move can create the Machine first.
 func (c *Checker) orphans() (found []Finding) {
 	if err := c.capiMachinesErr; apierrors.IsForbidden(err) || meta.IsNoMatchError(err) {
 		return nil
@@ -24,9 +24,9 @@ func (c *Checker) orphans() (found []Finding) {
 		// A user's copy of a Machine can have the label too, but has another name.
 		createdBy5Spot := m.GetLabels()[v1alpha1.ScheduledMachineLabel] == m.GetName()
 		if createdBy5Spot && m.GetDeletionTimestamp() == nil && !scheduled[client.ObjectKeyFromObject(&m)] {
-			found = append(found, about(warning("the Machine has no ScheduledMachine, so its host stays lent and the owner cannot reclaim it",
+			found = append(found, about(warning("the Machine has no ScheduledMachine, so its host follows no schedule and is given back after an hour",
 				"if a restore or a move is under way, let it finish; otherwise lend the host again with the same name, cluster and address, "+
-					"or give it back, which kills its pods: kubectl delete machine NAME"+inNamespace+" # docs/on-call.md#a-machine-without-a-scheduledmachine"),
+					"or give it back now, which kills its pods: kubectl delete machine NAME"+inNamespace+" # docs/on-call.md#a-machine-without-a-scheduledmachine"),
 				c.name(m.GetNamespace(), m.GetName()))...)
 		}
 	}
