@@ -55,7 +55,9 @@ func TestReclaim_WaitsUntilRecordIsStored(t *testing.T) {
 // The pods of a Job exist until the Job controller has counted them. But their containers must have
 // ended before the user's clean-up commands stop the kubelet.
 func TestReclaim_WaitsForContainersOfPodsWithFinalizers(t *testing.T) {
-	withLent(t, `"infrastructureSpec":{"spec":{"customCleanUpCommands":["k0s reset"]}}`, func(t *testing.T, d hostFixture) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.Break(sim.EarlierGuard)
+		d.add(`"infrastructureSpec":{"spec":{"customCleanUpCommands":["k0s reset"]}}`).AwaitLent(5 * time.Minute)
 		d.annotate(d.Machine(), v1alpha1.GuardTakesDeletionsAnnotation, "null")
 		for _, pod := range d.Pods() {
 			d.patch(d.w.Child, pod, `{"metadata":{"finalizers":["batch.kubernetes.io/job-tracking"]}}`)
@@ -63,6 +65,15 @@ func TestReclaim_WaitsForContainersOfPodsWithFinalizers(t *testing.T) {
 		d.request()
 		d.w.Await("the Machine is deleted before --pod-kill-wait is over", 5*time.Second, d.machineDeleted)
 		require.Zero(t, d.Containers())
+		d.awaitOut(v1alpha1.PhaseDisabled)
+	})
+}
+
+func TestReclaim_WithOwnCleanUpDoesNotWaitForTheKubelet(t *testing.T) {
+	withLent(t, `"infrastructureSpec":{"spec":{"customCleanUpCommands":["k0s reset"]}}`, func(_ *testing.T, d hostFixture) {
+		d.Break(sim.PodsStuck)
+		d.Start(sim.Program)
+		d.w.Await("Node, Machine and pods are gone", time.Second, func() bool { return d.nodeGone() && d.machineDeleted() && d.Containers() == 0 })
 		d.awaitOut(v1alpha1.PhaseDisabled)
 	})
 }
