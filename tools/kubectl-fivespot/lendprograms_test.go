@@ -53,7 +53,7 @@ func TestLend_KeepsTheItemsOfAList(t *testing.T) {
 
 func TestLend_WarnsOfListsThatItCannotRead(t *testing.T) {
 	for _, value := range []string{
-		"[idea steam]", "(idea, steam)", "`comm:idea,comm:code`", "-idea\n-steam", "killIfCommands:",
+		"[idea steam]", "(idea, steam)", `[\"idea\",\"steam\"]`, "`comm:idea,comm:code`", "-idea\n-steam", "killIfCommands:",
 	} {
 		_, notes := lentPrograms(t, "--programs", value)
 		require.Contains(t, notes, "Warning: ", value)
@@ -68,7 +68,7 @@ func TestLend_WarnsOfLostEntries(t *testing.T) {
 			"- idea #IDE, steam", "[comm:idea] # the IDE comm:blender", "- idea # the IDE, comm:blender\n- steam",
 		},
 		"is treated as one program; if these are several programs": {
-			"com.intellij.idea.Main comm:idea", "steam com.intellij.idea.Main", "com.intellij.idea.Main /reaper SteamLaunch",
+			"steam com.intellij.idea.Main", "com.intellij.idea.Main /reaper SteamLaunch",
 			"/reaper SteamLaunch comm:idea", "/opt/matlab/ steam", "steam /opt/matlab/", "/opt/idea blender",
 		},
 	} {
@@ -112,8 +112,8 @@ func TestLend_NeedsProgramsForANewMachine(t *testing.T) {
 func TestLend_RefusesEntriesThatCannotMatch(t *testing.T) {
 	for _, flag := range []string{
 		"--programs=[idea, steam", "--programs=[idea],[steam]", "--programs={idea,steam}", "--programs=idea|steam", "--programs=comm:idea,studio*",
-		"--programs=[idea; steam]", "--programs=[st]team", `--programs=[\"idea\",\"steam\"]`,
-		"--programs=comm:/bin/code", "--programs=kubelet", like(t, `"comm:idea"`, `"idea*"`),
+		"--programs=[idea; steam]", "--programs=[st]team",
+		"--programs=com.intellij.idea.Main comm:idea", "--programs=comm:/bin/code", "--programs=kubelet", like(t, `"comm:idea"`, `"idea*"`),
 	} {
 		manifest, notes := lendOffline(t, flag)
 		require.Empty(t, manifest, flag)
