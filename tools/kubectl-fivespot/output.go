@@ -24,7 +24,9 @@ func (p *plugin) print(found any, table func(io.Writer) error) error {
 	if p.structured() {
 		write = func(to io.Writer) error {
 			encoder := json.NewEncoder(to)
-			encoder.SetIndent("", "  ")
+			if p.output == "json" {
+				encoder.SetIndent("", "  ")
+			}
 			return encoder.Encode(found)
 		}
 	}
