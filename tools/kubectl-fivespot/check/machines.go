@@ -83,13 +83,14 @@ func loginOf(remote *unstructured.Unstructured) (address, secret string) {
 		return "", ""
 	}
 	secret, _, _ = unstructured.NestedString(remote.Object, "spec", "sshKeyRef", "name")
-	return net.JoinHostPort(inventory.Canonical(host), strconv.Itoa(port)), secret
+	return net.JoinHostPort(inventory.CanonicalWithDot(host), strconv.Itoa(port)), secret
 }
 
 func (c *Checker) addresses() []Finding {
 	users := map[string][]string{}
 	for _, sm := range c.machines {
 		if address, _ := sshOf(&sm); address != "" {
+			address = strings.Replace(address, ".:", ":", 1) // a final dot names the same host
 			users[address] = append(users[address], c.name(sm.Namespace, sm.Name))
 		}
 	}

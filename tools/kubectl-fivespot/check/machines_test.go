@@ -62,6 +62,15 @@ func TestHost_IsNotBlamedForAnInvalidTemplate(t *testing.T) {
 	}
 }
 
+func TestHost_IsProbedWithItsFinalDot(t *testing.T) {
+	c := &Checker{Probe: func(_ context.Context, address string) bool { return address == "ws-1.test.:22" }}
+	for _, address := range []string{"WS-1.test.", "ws-1.test"} {
+		c.machines = append(c.machines, fromYAML[machine](t, "spec: {"+remoteMachine("address: "+address)+"}"))
+	}
+	require.Equal(t, ok("SSH answers"), c.host(t.Context(), &c.machines[0]))
+	require.Equal(t, Warning, c.addresses()[0].Level, "both spellings name one host")
+}
+
 func TestFleet_WarnsAboutALoginWithoutSudo(t *testing.T) {
 	for login, warns := range map[string]bool{
 		"address: a, user: ubuntu":                   true,

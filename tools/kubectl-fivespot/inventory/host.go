@@ -60,7 +60,7 @@ func New(fields, defaults map[string]string) (Host, error) {
 		}
 	}
 	h := Host{
-		Name: strings.ToLower(f[Name]), Address: keepFinalDot(f[Address]), User: strings.TrimSuffix(f[User], "."),
+		Name: strings.ToLower(f[Name]), Address: CanonicalWithDot(f[Address]), User: strings.TrimSuffix(f[User], "."),
 		KeyFile: f[KeyFile], KeySecret: strings.ToLower(f[KeySecret]), Timezone: f[Timezone],
 	}
 	if strings.EqualFold(h.User, "root") {
@@ -104,9 +104,9 @@ func Canonical(address string) string {
 	return strings.TrimSuffix(strings.ToLower(address), ".")
 }
 
-// keepFinalDot is Canonical, except that a DNS name keeps its final dot. Without the dot, a resolver
-// tries its search domains first, and may find another computer.
-func keepFinalDot(address string) string {
+// CanonicalWithDot is Canonical, except that a DNS name keeps its final dot. Without the dot, a
+// resolver tries its search domains first, and may find another computer.
+func CanonicalWithDot(address string) string {
 	canonical := Canonical(address)
 	if _, err := netip.ParseAddr(canonical); err != nil && strings.HasSuffix(address, ".") && isAddress(canonical) {
 		return canonical + "."
