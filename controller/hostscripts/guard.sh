@@ -34,7 +34,9 @@ pem() {
   printf '%s\n' "$file"
 }
 
-kubectl() { limit $((REQUEST_LIMIT * 5 / 2)) "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" --request-timeout=${REQUEST_LIMIT}s "$@"; }
+kubectl() {
+  limit $((REQUEST_LIMIT * 5 / 2)) "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" --cache-dir=/dev/null --request-timeout=${REQUEST_LIMIT}s "$@"
+}
 
 # get PATH prints the answer of the API server. curl is cheaper than the kubectl in k0s, but the host
 # may lack it, and before 7.86 it ignores the address ranges in NO_PROXY.
