@@ -1,6 +1,7 @@
 package capi
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -21,7 +22,7 @@ func Bootstrap(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error
 
 // BootstrapSkipping is Bootstrap for a host that skips the checks from k0smotron.SkippedChecks.
 func BootstrapSkipping(sm *v1alpha1.ScheduledMachine, checks []string) (*unstructured.Unstructured, error) {
-	if err := k0smotron.ValidateNetworking(sm); err != nil {
+	if err := cmp.Or(k0smotron.ValidateNetworking(sm), k0smotron.ValidateArguments(sm)); err != nil {
 		return nil, err
 	}
 	object, err := provided(sm, sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
