@@ -1,7 +1,7 @@
 // Package repair decides what happens to the machines of a child cluster that do not work.
 //
 // Decide is a pure function. Package fleet collects its facts, and package scheduledmachine applies
-// its decisions. docs/concepts/recovery.md explains the rules, and TestDecide has a row for each.
+// its decisions. docs/concepts/hosts.md#repair explains the rules, and TestDecide has a row for each.
 package repair
 
 import "time"
