@@ -53,10 +53,10 @@ func TestSchema_HasFlagsOfController(t *testing.T) {
 }
 
 func TestChart_RendersInstallManifests(t *testing.T) {
-	slow.Test(t, "builds Helm")
+	slow.Test(t, "installs Helm")
 	t.Parallel()
 	tree := source.Current(t)
-	program := tree.Run(t, "go", "tool", "-modfile=tools/helm/go.mod", "-n", "helm")
+	program := tree.Run(t, "hack/helm.sh")
 	for _, role := range []string{"management", "child"} {
 		t.Run(role, func(t *testing.T) {
 			dir := t.TempDir()
