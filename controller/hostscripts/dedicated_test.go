@@ -173,8 +173,9 @@ func TestDedicated_BindsK0sToNamespaceUntilCleanUp(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
 	h.write(t, "proc/net/tcp", "0: 00000000:280A 00000000:0000 0A 0\n")
+	h.program(t, "nft", "")
 	before := h.tree(t)
-	h.lend(t, Join{MACAddress: nodeMAC, Isolation: "Full", KubeletPort: "10250"}) // without nft, and with that port in use
+	h.lend(t, Join{MACAddress: nodeMAC, Isolation: "Full", KubeletPort: "10250"}) // with that port in use
 	require.Contains(t, h.read(t, unitPath+".d/10-5spot-network.conf"), "\nNetworkNamespacePath=/run/5spot-network/namespace\n")
 	h.cleanUp(t, "ws-1")
 	require.Contains(t, h.read(t, "calls"), "systemctl stop 5spot-network.service")
@@ -197,6 +198,7 @@ func TestPastedScript_KeepsItsUnitAndExitStatus(t *testing.T) {
 	h := newWorkstation(t, os.Getenv("PATH"))
 	h.write(t, ownNetworkPath, ownNetwork)
 	h.write(t, unit, "of the user")
+	h.program(t, "nft", "")
 	status, output := h.joinAs(t, Join{Isolation: "Full"})
 	require.Zero(t, status, output)
 	status, output = h.sh(t, h.root+"/var/lib/5spot-host/start.sh", "no-address", h.root)

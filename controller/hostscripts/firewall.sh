@@ -166,11 +166,22 @@ survives_restore() {
   [ "$(printf '%s\n' "$saved" | restored_copy "$1" | comparable)" = "$before" ]
 } 2>/dev/null </dev/null
 
+# would_hide_ports FAMILY reports whether the table has ports, TCP flags or marks that the host's
+# iptables omits once kube-router has stored them in a newer form. Saving the rules would lose them.
+would_hide_ports() {
+  system iptables --version | grep -q ' v1\.8\.[0-7] (nf_tables)' || return 1
+  system "${1}tables-save" -t filter | grep -qE ' -m (tcp|udp|mark) (! )?--'
+} 2>/dev/null </dev/null
+
 # check_firewall refuses if kube-router could change what the firewall does.
 check_firewall() {
   otherwise="or set spec.hostNetworking to Dedicated (docs/start/workstation.md#nftables-rules)"
   for family in ip ip6; do
-    if skips "$family-filter" || survives_restore $family; then
+    if skips "$family-filter"; then
+      continue
+    elif [ -n "$(values owner)" ] && would_hide_ports $family; then
+      refuse "$FIREWALL_UNLISTED" "during a loan, its ${family}tables would list the firewall rules without their ports, and saving them would open all ports; upgrade iptables to 1.8.8 or later, $otherwise"
+    elif survives_restore $family; then
       continue
     elif [ -n "$obstacle" ]; then
       refuse "$FIREWALL_UNTESTED" "it cannot test whether kube-router would change the nftables table \"$family filter\", because $obstacle, $otherwise"
@@ -189,8 +200,5 @@ report_firewalls() {
   fi
   if grep -qsiE "^ENABLED=.?yes" "$root/etc/ufw/ufw.conf"; then
     say "ufw is active. Unless it is set up as in docs/start/workstation.md, it blocks $ports"
-  fi
-  if has_old_iptables; then
-    say "Do not save the firewall while this machine is lent: its iptables is older than 1.8.9, and shows rules without their ports"
   fi
 } </dev/null

@@ -14,8 +14,6 @@ func TestJoin_ReportsFirewallOfOwnerAndLeavesItClosed(t *testing.T) {
 	for _, test := range []struct{ program, script, says string }{
 		{"firewall-cmd", "echo running", "firewalld is active"},
 		{"firewall-cmd", "echo not running; exit 252", ""},
-		{"iptables", "echo 'iptables v1.8.7 (nf_tables)'", "Do not save the firewall"},
-		{"iptables", "echo 'iptables v1.8.10 (nf_tables)'", ""},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
 		h.logged(t, test.program, test.script)

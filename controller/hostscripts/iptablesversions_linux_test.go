@@ -189,3 +189,34 @@ func TestFirewall_ListingsOfOldAndNewIptablesCompareEqual(t *testing.T) {
 		}
 	})
 }
+
+func TestJoin_RefusesAnIptablesThatWouldHideTheOwnersPorts(t *testing.T) {
+	t.Parallel()
+	const old, ssh = "v1.8.7 (nf_tables)", " -A INPUT -p tcp --dport 22 -j ACCEPT"
+	owned := Join{HasOwner: true}
+	for name, test := range map[string]struct {
+		version, rules string
+		join           Join
+		status         int
+	}{
+		"port":            {old, "iptables" + ssh, owned, StatusFirewallUnlisted},
+		"IPv6":            {old, "ip6tables -A INPUT -p udp ! --sport 53 -j DROP", owned, StatusFirewallUnlisted},
+		"mark":            {old, "iptables -A FORWARD -m mark --mark 5 -j ACCEPT", owned, StatusFirewallUnlisted},
+		"no such rule":    {old, likeLibvirt + "\n" + likeFail2ban, owned, 0},
+		"another table":   {old, "iptables -t nat" + ssh, owned, 0},
+		"table unchanged": {old, "ip6tables" + ssh, Join{HasOwner: true, SkippedChecks: []string{CheckIPv6Filter}}, 0},
+		"server":          {old, "iptables" + ssh, Join{}, 0},
+		"dedicated IP":    {old, "iptables" + ssh, Join{HasOwner: true, MACAddress: nodeMAC}, 0},
+		"newer":           {"v1.8.8 (nf_tables)", "iptables" + ssh, owned, 0},
+		"legacy":          {"v1.8.7 (legacy)", "iptables" + ssh, owned, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newHostWithNetfilter(t, os.Getenv("PATH"), test.rules)
+			h.program(t, "iptables", "echo 'iptables "+test.version+"'")
+			status, output := h.joinAs(t, test.join)
+			require.Equal(t, test.status, status, output)
+			require.Equal(t, status != 0, strings.Contains(output, "upgrade iptables to 1.8.8 or later, or set spec.hostNetworking"), output)
+		})
+	}
+}

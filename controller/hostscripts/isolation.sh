@@ -112,7 +112,8 @@ check_isolation() {
 }
 
 # install_namespace gives k0s a mount namespace. It still receives the mounts of the host. It has CNI
-# directories of its own, which protect.sh fills.
+# directories of its own, which protect.sh fills. Beside an owner it also has its own logs, because a
+# kubelet deletes those of pods that it does not know.
 install_namespace() {
   if [ "$isolation" = None ]; then
     return
@@ -120,20 +121,40 @@ install_namespace() {
     say "The cluster has no mount namespace of its own, so its CNI files will remain: $obstacle"
     return 0
   fi
-  mkdir -p "$record/private/etc/cni" "$record/private/opt/cni" || return 1
+  set -- /etc/cni /opt/cni
+  if [ -n "$(values owner)" ]; then
+    set -- "$@" /var/log/pods /var/log/containers
+  fi
+  if [ -n "$(values priority)" ] && mkdir -p "$root/opt/containerd/bin"; then
+    set -- "$@" /opt/containerd/bin
+    install_runc_wrapper "$record/private/opt/containerd/bin" || return 1
+  fi
   echo "mounts private" >>"$record/data"
   {
-    cat <<UNIT
-[Service]
-PrivateMounts=yes
-TemporaryFileSystem=/run/netns /run/containerd /run/nri /var/lib/cni
-BindPaths=$record/private/etc/cni:/etc/cni $record/private/opt/cni:/opt/cni
-UNIT
+    printf '%s\n' '[Service]' PrivateMounts=yes 'TemporaryFileSystem=/run/netns /run/containerd /run/nri /var/lib/cni'
+    for directory; do
+      mkdir -p "$record/private$directory" || return 1
+      echo "BindPaths=$record/private$directory:$directory"
+    done
     if hides_files; then
       hide_files
     fi
   } >"$drop_ins/10-5spot-mounts.conf"
 }
+
+# install_runc_wrapper DIRECTORY makes the kernel kill pods first when memory runs out. containerd
+# searches /opt/containerd/bin before the programs of k0s, whatever its version. Critical and Guaranteed
+# pods (-997) stay behind the others, and sandboxes (-998), which use no memory, keep their score.
+install_runc_wrapper() {
+  mkdir -p "$1" && echo '#!/bin/sh' >"$1/runc" && chmod 700 "$1/runc" && cat >>"$1/runc"
+} <<'SCRIPT'
+scores='s/"oomScoreAdj":[0-9]+/"oomScoreAdj":1000/; s/"oomScoreAdj":-997/"oomScoreAdj":990/'
+for argument; do
+  case ${previous-} in --bundle) sed -i -E "$scores" "$argument/config.json" || exit ;; esac
+  previous=$argument
+done
+exec env PATH="${PATH#*:}" runc "$@"
+SCRIPT
 
 # hide_files prints the settings that make the hidden directories empty and read-only, except for the
 # directories of k0s in them. /tmp has the sockets of X11 and ssh-agent.
@@ -163,7 +184,7 @@ api_addresses() {
 # prepare_firewall fails if the host cannot load the rules of protect.sh. Before Linux 5.5 they would
 # match nothing.
 prepare_firewall() {
-  if [ "$isolation" != Full ] || has_own_network; then
+  if [ "$isolation" != Full ]; then
     return 0
   fi
   case $(uname -r) in [2-4].* | 5.[0-4].*) return 1 ;; esac

@@ -91,6 +91,7 @@ func TestIsolation_IsReportedOrRefusedIfHostLacksIt(t *testing.T) {
 		"Files, runtime":     {Join{Isolation: "Files", ExternalRuntime: true}, "true", "", StatusNoMountNamespace, "--cri-socket"},
 		"Files, k0s in /tmp": {Join{Isolation: "Files", Program: "/tmp/k0s"}, "true", "", StatusPathHidden, "hides /tmp/k0s"},
 		"Full, no nft":       {Join{Isolation: "Full"}, "true", "", StatusNoNftables, "needs the program nft"},
+		"Full, dedicated IP": {Join{Isolation: "Full", MACAddress: nodeMAC}, "true", "", StatusNoNftables, "needs the program nft"},
 		"Full, nft fails":    {Join{Isolation: "Full"}, "nft", "exit 1", StatusNoNftables, "needs the program nft"},
 	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
@@ -141,9 +142,11 @@ func TestProtect_OpensUplinkAndAPIServerButNoTunnel(t *testing.T) {
 		require.False(t, h.has("loaded"), "before k0s starts")
 		h.protect(t, "once")
 		require.Contains(t, h.read(t, "loaded"), `oifname "kube-bridge" accept
-oifname "wlan0" accept
+ct status snat meta l4proto { 6, 17 } th dport { 111, 2049 } drop
 ip daddr 10.8.0.1 accept
 ip6 daddr fd00::1 accept
+rt ipsec exists ct status & (snat | dnat) == snat drop
+oifname "wlan0" accept
 meta`)
 	})
 }
@@ -200,4 +203,42 @@ func TestJoin_EvictsPodsForDiskSpaceButNotForMemory(t *testing.T) {
 		h.lend(t, Join{Directories: []string{"/var/lib/k0s"}, Isolation: test.isolation, MemoryReserve: test.reserve})
 		require.Equal(t, test.want, h.expand(t, EvictionFlags))
 	}
+}
+
+func TestIsolation_GivesTheClusterItsOwnLogsBesideAnOwner(t *testing.T) {
+	t.Parallel()
+	for _, hasOwner := range []bool{true, false} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.lend(t, Join{HasOwner: hasOwner})
+		for _, logs := range []string{"/var/log/pods", "/var/log/containers"} {
+			private := "/var/lib/5spot-host/private" + logs
+			require.Equal(t, hasOwner, strings.Contains(h.read(t, mountsPath), "BindPaths="+h.root+private+":"+logs+"\n"))
+			require.Equal(t, hasOwner, h.has(private))
+		}
+	}
+}
+
+func TestIsolation_RaisesTheOOMScoreOfContainersWithIdlePriority(t *testing.T) {
+	t.Parallel()
+	const wrapper = "/var/lib/5spot-host/private/opt/containerd/bin"
+	onEachShell(t, func(t *testing.T, path string) {
+		normal := newWorkstation(t, path)
+		normal.lend(t, Join{})
+		require.NotContains(t, normal.read(t, mountsPath), "/opt/containerd")
+
+		h := newWorkstation(t, path)
+		h.logged(t, "runc", "exit 7")
+		h.lend(t, Join{Idle: true})
+		require.Contains(t, h.read(t, mountsPath), wrapper+":/opt/containerd/bin\n")
+		config := func(score string) string {
+			return `{"process":{"env":["A=\"oomScoreAdj\":5"],"oomScoreAdj":` + score + `}}`
+		}
+		for before, after := range map[string]string{"-998": "-998", "-997": "990", "3": "1000", "1000": "1000"} {
+			h.write(t, "a bundle/config.json", config(before))
+			status, output := h.sh(t, "-c", `PATH=$0:$PATH; runc --root /run create --bundle "$1" id`, h.root+wrapper, h.root+"/a bundle")
+			require.Equal(t, 7, status, output)
+			require.Equal(t, config(after), h.read(t, "a bundle/config.json"))
+		}
+		require.Contains(t, h.read(t, "calls"), "runc --root /run create --bundle "+h.root+"/a bundle id\n")
+	})
 }

@@ -46,6 +46,31 @@ record_network() {
 # was_on SETTING reports whether a setting was 1 before the join.
 was_on() { grep -qxF "$root/proc/sys/$1:1" "$record/settings"; }
 
+# uplinks prints the Ethernet and Wi-Fi interfaces with a default route or the route to the API server.
+uplinks() {
+  {
+    system ip -4 route show default
+    system ip -6 route show default
+    for address in $(recorded api); do system ip route get "$address"; done
+  } 2>/dev/null | sed -n 's/.* dev \([A-Za-z0-9_.-]*\) .*/\1/p' | sort -u | while read -r link; do
+    if grep -qsx 1 "$root/sys/class/net/$link/type" && [ ! -e "$root/sys/class/net/$link/tun_flags" ]; then
+      echo "$link"
+    fi
+  done
+}
+
+# closed_routes prints a rule for each uplink that forwards only since k0s has turned that on. Frames
+# for a bridged VM stay on their interface. Another network than kube-bridge may need those routes.
+closed_routes() {
+  for link in $(uplinks); do
+    for family in ipv4 ipv6; do
+      if [ -z "${others-}" ] && ! grep -qF -e "/$family/conf/all/" -e "/$family/conf/$link/" "$record/forwarding"; then
+        echo "meta nfproto $family iifname \"$link\" oifname != \"$link\" oifname != \"kube-bridge\" drop"
+      fi
+    done
+  done
+}
+
 # is_listening PORT reports whether a program listens on a TCP port.
 is_listening() { grep -qsE ":$(printf %04X "$1") 0+:0000 0A " "$root/proc/net/tcp" "$root/proc/net/tcp6"; }
 

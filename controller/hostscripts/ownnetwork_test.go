@@ -25,7 +25,7 @@ func TestOwnNetwork_LeavesNetworkOfHostAlone(t *testing.T) {
 	} {
 		h.write(t, path, content)
 	}
-	h.logged(t, "nft", nftWithNativeChain("ip"))
+	h.logged(t, "nft", `[ "$1" != -c ] || exit 0; `+nftWithNativeChain("ip"))
 	for _, program := range []string{"ip", "iptables", "ip6tables", "xtables-nft-multi", "ipset", "ss", "rmmod"} {
 		h.logged(t, program, "")
 	}

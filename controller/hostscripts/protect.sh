@@ -11,6 +11,8 @@ here=${0%/*} root=${2-}
 . "$here/units.sh"
 machine=$(recorded machine) isolation=$(recorded isolation) mounts=$(recorded mounts) api=$(recorded api)
 networks=$record/private/etc/cni/net.d
+# NFS servers trust the address that a pod gets by SNAT, and the user ID that it claims.
+NFS='ct status snat meta l4proto { 6, 17 } th dport { 111, 2049 }'
 read_unit
 
 # record_first_start notes what the files and commands of the user have set up for the cluster.
@@ -140,22 +142,9 @@ name_servers() {
 # accept_to [MATCH] prints a rule for each address of its input.
 accept_to() { sed "s/.*:.*/ip6 daddr & ${1:+$1 }accept/; s/^[0-9.][0-9.]*\$/ip daddr & ${1:+$1 }accept/"; }
 
-# uplinks prints the Ethernet and Wi-Fi interfaces with a default route or the route to the API server.
-uplinks() {
-  {
-    system ip -4 route show default
-    system ip -6 route show default
-    for address in $api; do system ip route get "$address"; done
-  } 2>/dev/null | sed -n 's/.* dev \([A-Za-z0-9_.-]*\) .*/\1/p' | sort -u | while read -r link; do
-    if grep -qsx 1 "$root/sys/class/net/$link/type" && [ ! -e "$root/sys/class/net/$link/tun_flags" ]; then
-      echo "$link"
-    fi
-  done
-}
-
-# firewall prints the rules for connections that pods begin. A drop in a table of its own holds,
-# whatever kube-router accepts. The chains run after NAT and IPVS, where a connection with DNAT is one
-# to a Service or to a port of a container, and one without SNAT goes to a pod or Node of the cluster.
+# firewall prints the rules for connections that pods or the LAN begin. A drop in a table of its own
+# holds, whatever kube-router accepts. The chains run after NAT and IPVS, where a connection with DNAT is
+# one to a Service or to a port of a container, and one without SNAT goes to a pod or Node of the cluster.
 firewall() {
   dns=$(name_servers | accept_to 'meta l4proto { 6, 17 } th dport 53')
   cat <<RULES
@@ -172,14 +161,21 @@ table inet fivespot {
     $dns
     drop
   }
+  chain through_host {
+    type filter hook forward priority 200
+    ct status confirmed,dnat accept
+    $(closed_routes)
+  }
   chain to_networks {
     type filter hook postrouting priority 200
     iifname != "kube-bridge" accept
     ct direction reply accept
     $dns
     oifname "kube-bridge" accept
-    $(uplinks | sed 's/.*/oifname "&" accept/')
+    $NFS drop
     $(echo "$api" | accept_to)
+    rt ipsec exists ct status & (snat | dnat) == snat drop
+    $(uplinks | sed 's/.*/oifname "&" accept/')
     meta oifkind "bridge" drop
     meta oifkind "veth" drop
     meta oifkind "ipip" oifname "tun-*" accept
@@ -268,10 +264,15 @@ repeat() {
   done
 }
 
-# before_k0s fails without the protection. It removes the cgroups of the pods that ended with k0s, as
-# soon as they are empty, because the kubelet would wait six seconds for each container.
+# before_k0s fails without the protection. If k0s has a network namespace, this runs there and closes
+# NFS, except for the kubelet's mounts (iif 0). It removes the cgroups of the pods that ended with k0s,
+# as soon as they are empty, because the kubelet would wait six seconds for each container.
 before_k0s() {
   system systemctl --quiet is-active 5spot-protect.service || return
+  if has_own_network && [ "$isolation" = Full ]; then
+    system nft "add table inet fivespot; delete table inet fivespot; table inet fivespot { chain to_networks {
+      type filter hook postrouting priority 200; iif != 0 iifname != cluster0 oifname != kube-bridge $NFS drop; }; }" || return
+  fi
   for _ in $(seq 25); do
     each_pod_cgroup remove_cgroup
     if [ -z "$(each_pod_cgroup echo)" ]; then

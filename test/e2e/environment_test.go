@@ -205,7 +205,7 @@ func (s *environment) await(what string, done func() bool) time.Time {
 func (s *environment) explain() {
 	pods, _ := s.env.Child.RunKubectl(context.Background(), "get", "pods,nodes,configmaps", "-A", "-o", "wide", "--show-labels")
 	events, _ := s.env.Child.RunKubectl(context.Background(), "get", "events", "-A")
-	log, _ := s.host.Output("sh", "-c", "tail -n 20 /var/log/pods/"+reclaim.Namespace+"_*/*/*.log")
+	log, _ := s.host.Output("sh", "-c", "cd "+podLogs+" || cd /var/log/pods; tail -n 20 "+reclaim.Namespace+"_*/*/*.log")
 	machines, _ := s.env.Management.RunKubectl(context.Background(), "get", "sm,machines,events", "-A")
 	unit, _ := s.host.Output("systemctl", "status", agentUnit, "k0sworker", "5spot-guard", "--lines=20", "--no-pager")
 	processes, _ := s.host.Output("ps", "-e", "-o", "pid,stat,etime,slice:22,unit:30,comm")

@@ -9,11 +9,15 @@ import (
 const (
 	inTheLAN  = "192.0.2.1/80"
 	inTheVPN  = "198.51.100.1/80"
+	inIPsec   = "198.18.0.1/80"
 	inAVM     = "203.0.113.2/80"
 	onTheHost = "192.0.2.2/3000"
 	// inAContainer is a published port of the host.
 	inAContainer = "192.0.2.2/3001"
 )
+
+// podLogs is where the host has the cluster's /var/log/pods.
+const podLogs = "/var/lib/5spot-host/private/var/log/pods/"
 
 // answers reports whether a server answers a network namespace, or the host for "".
 func (s *environment) answers(namespace, server, seconds string) bool {
@@ -26,24 +30,30 @@ func (s *environment) answers(namespace, server, seconds string) bool {
 }
 
 func (s *environment) isIsolated() {
-	s.applyShellPod("curious", `cd /host && ls etc/passwd && ! ls home/ada && ! ls root/jav? && ! ls tmp/ssh-agent && ! touch home/lost`)
+	s.applyShellPod("curious", `cd /host && ls etc/passwd && ! ls home/ada && ! ls root/jav? && ! ls tmp/ssh-agent && ! touch home/lost &&
+echo collected && until grep collected var/log/pods/default_curious_*/app/0.log; do sleep 1; done && ! ls var/log/pods/default_own_1`)
 	s.await("the pod has ended", func() bool {
 		phase := s.podStatus("curious").Phase
 		return phase == corev1.PodSucceeded || phase == corev1.PodFailed
 	})
-	require.Equal(s, corev1.PodSucceeded, s.podStatus("curious").Phase, s.onHost("sh", "-c", "cat /var/log/pods/default_curious_*/*/*.log"))
+	require.Equal(s, corev1.PodSucceeded, s.podStatus("curious").Phase, s.onHost("sh", "-c", "cat "+podLogs+"default_curious_*/*/*.log"))
+	require.Equal(s, "default_own_1", s.onHost("ls", "/var/log/pods"))
+	require.Empty(s, s.onHost("ls", "/var/log/containers"))
+	require.Contains(s, s.onHost("ls", podLogs+"../containers"), "curious_default_app")
 	require.Equal(s, "of the owner", s.onHost("cat", "/opt/cni/bin/bridge"))
 	require.Equal(s, "10-kuberouter.conflist", s.onHost("ls", "/var/lib/5spot-host/private/etc/cni/net.d"))
 	require.NotRegexp(s, "k0s|cni-test", s.onHost("cat", "/proc/mounts"))
 
+	pod := "/proc/" + s.unit("k0sworker", "MainPID") + "/root/run/netns/cni-test"
+	s.onHost("nft", "flush", "table", "inet", "fivespot")
+	require.True(s, s.answers(pod, inIPsec, "60"), "without the rules")
 	s.onHost("nft", "delete", "table", "inet", "fivespot")
 	s.await("the rules are loaded again", func() bool {
 		_, err := s.host.Output("nft", "list", "table", "inet", "fivespot")
 		return err == nil
 	})
-	pod := "/proc/" + s.unit("k0sworker", "MainPID") + "/root/run/netns/cni-test"
 	require.True(s, s.answers(pod, inTheLAN, "60"))
-	for _, server := range []string{inTheVPN, inAVM, onTheHost, inAContainer} {
+	for _, server := range []string{inTheVPN, inIPsec, inAVM, onTheHost, inAContainer} {
 		require.True(s, s.answers("", server, "60"), server)
 		require.False(s, s.answers(pod, server, "3"), server)
 	}

@@ -36,6 +36,7 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 		{"pods reach the LAN but no file or network of the owner", (*environment).isIsolated},
 		{"the owner's networks and settings work as before", (*environment).keepsTheOwnersNetworks},
 		{"a pod that allocates all memory is ended", (*environment).keepsTheOwnersMemory},
+		{"the kernel kills a critical pod when the owner needs its memory", (*environment).killsAPodFirst},
 		{"unlocking leaves it and a mounted volume as they were", func(s *environment) {
 			s.onHost("sh", "-c", "mkdir /var/lib/k0s/kubelet/volume && mount --no-mtab --bind /srv/volume /var/lib/k0s/kubelet/volume")
 			s.onHost("systemctl", "stop", "ide") // only the marker is left to reclaim the machine
@@ -130,6 +131,26 @@ func (s *environment) keepsTheOwnersMemory() {
 	require.NotEmpty(s, s.onHost("pgrep", "-x", "dd"), "the owner's program")
 }
 
+// killsAPodFirst lets the owner allocate 200 MiB more than is available, beside a pod with 600 MiB.
+func (s *environment) killsAPodFirst() {
+	s.applyShellPod("holder", "dd if=/dev/zero bs=600M iflag=fullblock | { head -c1 >/dev/null; echo full; sleep infinity; }")
+	s.await("the pod has its memory", func() bool {
+		_, err := s.host.Output("sh", "-c", "grep full "+podLogs+"default_holder_*/app/0.log")
+		return err == nil
+	})
+	survivors := func() string {
+		return s.onHost("sh", "-c", "pgrep -x 'kubelet|containerd'; systemctl show -p MainPID large 5spot-guard")
+	}
+	before := survivors()
+	s.onHost("choom", "-n", "200", "--", "sh", "-c",
+		`dd if=/dev/zero of=/dev/null count=1 iflag=fullblock bs=$(awk '/^MemAvailable/ { print $2 + 204800 }' /proc/meminfo)K`)
+	kills := s.onHost("dmesg", "--level=err")
+	require.Regexp(s, `Out of memory: Killed process \d+ \(dd\).* oom_score_adj:990`, kills)
+	require.NotRegexp(s, `oom_score_adj:(-|0|1\b|200)`, kills, "a process outside the pods")
+	require.Equal(s, before, survivors())
+	s.await("the agent is armed", s.armed) // its watchdog may restart it while the kernel reclaims memory
+}
+
 func (s *environment) staysAfterAReboot(workstation *vm.VM) {
 	s.lendAgain()
 	s.await("the agent is armed", s.armed)
@@ -158,7 +179,7 @@ func (s *environment) shutDown(workstation *vm.VM, figure string) time.Duration 
 }
 
 // applyShellPod runs a script in a pod, with the programs of the host and its root in /host.
-// Its priority class makes the kernel end the owner's programs first when the host runs out of memory.
+// Its priority class makes the kubelet ask for the lowest OOM score that a container can have.
 func (s *environment) applyShellPod(name, script string) {
 	s.apply(fmt.Sprintf(`
 apiVersion: v1

@@ -1,0 +1,101 @@
+package hostscripts
+
+import (
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Commands of testdata/networks.sh, which print what is not as expected.
+const (
+	withNetworks = ". testdata/networks.sh\n"
+	// clusterWorks has connections to pods, Services and Nodes, and from another Node.
+	clusterWorks = `
+open pod 192.0.2.1:80 10.244.0.3:2049 10.244.1.2:2049 10.96.0.1:2049 10.96.0.2:2049
+open remote 10.244.0.2:80 10.244.0.2:2049
+open node 10.244.0.2:2049
+`
+)
+
+// newHostWithRealFirewall returns a lent host whose scripts use the real nft and ip. Those of its
+// settings for forwarding that were on before the join are in forwarding.
+func newHostWithRealFirewall(t *testing.T, join Join, forwarding ...string) *host {
+	t.Helper()
+	long(t)
+	h := newWorkstation(t, os.Getenv("PATH")+":/usr/sbin:/sbin")
+	h.program(t, "modprobe", "exit 1")
+	h.program(t, "nft", "")
+	h.write(t, "sys/class/net/br0/type", "1\n")
+	for _, setting := range forwarding {
+		h.write(t, "proc/sys/net/"+setting+"/forwarding", "1\n")
+	}
+	h.lend(t, join)
+	for _, name := range []string{"nft", "ip"} {
+		h.program(t, name, "exec "+need(t, name)+` "$@"`)
+	}
+	return h
+}
+
+func TestFull_ClosesNFSServersOnlyToPods(t *testing.T) {
+	t.Parallel()
+	h := newHostWithRealFirewall(t, Join{Isolation: "Full", KubeletPort: "10250"})
+	require.Equal(t, "2050", h.inOffice(t, withNetworks+`start_cluster host 192.0.2.20; start_container
+echo api 192.0.2.1 >>"$record/data"
+open pod 192.0.2.1:111 192.0.2.1:2049
+protect check; protect once
+closed pod 192.0.2.1:111 192.0.2.1:2049 192.0.2.40:2049 192.0.2.20:2049
+first_datagram
+open host 192.0.2.1:111 192.0.2.1:2049 10.96.0.1:2049 10.96.0.2:2049
+open container 192.0.2.1:2049
+open vm 192.0.2.1:2049 192.0.2.20:30049
+open office 192.0.2.20:2049`+clusterWorks))
+}
+
+func TestFull_ClosesNFSServersToPodsWithADedicatedIP(t *testing.T) {
+	t.Parallel()
+	for isolation, want := range map[string]string{"Full": "2050", "Files": "pod reaches 192.0.2.1:2049\n2049"} {
+		t.Run(isolation, func(t *testing.T) {
+			t.Parallel()
+			h := newHostWithRealFirewall(t, Join{Isolation: isolation, MACAddress: nodeMAC, KubeletPort: "10250"})
+			require.Equal(t, want, h.inOffice(t, withNetworks+usualDHCP+`lend
+echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables || true # like spare_bridges
+ln -s $state/namespace /run/k0s; start_cluster k0s 192.0.2.100
+open pod 192.0.2.1:2049
+for start in 1 2; do cluster sh "$record/protect.sh" before-k0s "$root"; done
+closed pod 192.0.2.1:2049
+first_datagram
+nft list tables
+open k0s 192.0.2.1:111 192.0.2.1:2049 10.96.0.1:2049 10.96.0.2:2049
+open office 192.0.2.100:30049`+clusterWorks))
+		})
+	}
+}
+
+func TestFull_ForwardsForTheLANOnlyAsBeforeTheJoin(t *testing.T) {
+	t.Parallel()
+	const ipv4, ipv6 = "172.17.0.2:80 ", "[2001:db8:1::2]:80 "
+	for name, test := range map[string]struct {
+		forwarding            []string
+		network, open, closed string
+	}{
+		"no forwarding":     {[]string{"ipv4/conf/virbr0"}, "kube-bridge", "", ipv4 + ipv6},
+		"IPv4 on an uplink": {[]string{"ipv4/conf/br0"}, "kube-bridge", ipv4, ipv6},
+		"IPv6":              {[]string{"ipv6/conf/all"}, "kube-bridge", ipv6, ipv4},
+		"another plugin":    {nil, "calico", ipv4 + ipv6, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newHostWithRealFirewall(t, Join{Isolation: "Full", KubeletPort: "10250"}, test.forwarding...)
+			h.write(t, clustersNetworks+"10-pods.conflist", `{"name":"`+test.network+`"}`)
+			require.Empty(t, h.inOffice(t, withNetworks+`set -f; start_cluster host 192.0.2.20; start_container
+open office `+ipv4+ipv6+`
+protect once
+closed office `+test.closed+`
+open office `+test.open+`192.0.2.40:80 192.0.2.20:8080 192.0.2.20:80
+open container 192.0.2.1:80 [2001:db8::1]:80
+open vm 192.0.2.1:80
+open host 172.17.0.2:80`+clusterWorks))
+		})
+	}
+}
