@@ -36,21 +36,8 @@ func TestFromEnvironment_CommandLineTakesPrecedence(t *testing.T) {
 	}
 }
 
-func TestFromEnvironment_NamespaceOfEarlierDeploymentsIsThatOfTheLease(t *testing.T) {
-	for name, tt := range map[string]struct{ leaseVariable, arg, watched, lease string }{
-		"alone":                {lease: "a"},
-		"equal to the Lease's": {leaseVariable: "a", lease: "a"},
-		"another one":          {leaseVariable: "b", watched: "a", lease: "b"},
-		"another one by flag":  {arg: "--leader-election-namespace=b", watched: "a", lease: "b"},
-		"the flag restricts":   {arg: "--namespace=a", watched: "a", lease: "a"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			flags := Command().Flags()
-			require.NoError(t, flags.Parse([]string{tt.arg}))
-			env := map[string]string{"FIVESPOT_NAMESPACE": "a", "FIVESPOT_LEADER_ELECTION_NAMESPACE": tt.leaseVariable}
-			require.NoError(t, fromEnvironment(flags, func(name string) (string, bool) { return env[name], env[name] != "" }))
-			require.Equal(t, tt.watched, flags.Lookup("namespace").Value.String())
-			require.Equal(t, tt.lease, flags.Lookup("leader-election-namespace").Value.String())
-		})
-	}
+func TestFromEnvironment_IgnoresTheNamespace(t *testing.T) {
+	flags := Command().Flags()
+	require.NoError(t, fromEnvironment(flags, func(name string) (string, bool) { return "a", name == "FIVESPOT_NAMESPACE" }))
+	require.Empty(t, flags.Lookup("namespace").Value.String())
 }

@@ -132,8 +132,8 @@ func setting(d *appsv1.Deployment, flag string) string {
 			}
 		}
 		for _, variable := range container.Env {
-			if variable.Name == "FIVESPOT_NAMESPACE" && variable.Value == d.Namespace {
-				continue // the controller takes it for the namespace of the Lease
+			if variable.Name == "FIVESPOT_NAMESPACE" {
+				continue // the controller ignores it
 			}
 			if variable.Name == "FIVESPOT_"+strings.ToUpper(strings.ReplaceAll(flag, "-", "_")) {
 				return variable.Value
