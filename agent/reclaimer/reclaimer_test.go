@@ -25,7 +25,7 @@ func TestReclaimer_StoresOneRequestForAMatch(t *testing.T) {
 		reclaim.AnnotationRequested:   "true",
 		reclaim.AnnotationReason:      "process-match: java",
 		reclaim.AnnotationRequestedAt: at.UTC().Format(time.RFC3339Nano),
-		reclaim.AnnotationAgentState: fmt.Sprintf(`{"state":"requested","mode":"proc-connector","rung":"proc-connector","configHash":%q,"version":"v1"}`,
+		reclaim.AnnotationAgentState: fmt.Sprintf(`{"state":"requested","mode":"proc-connector","configHash":%q,"version":"v1"}`,
 			javaConfig.Config.Hash()),
 	}}, a.requests())
 	_, isArmed := a.state()

@@ -15,7 +15,7 @@ import (
 func TestStop_WritesStandbyOnTheNode(t *testing.T) {
 	a := armed(t)
 	a.stop()
-	require.JSONEq(t, fmt.Sprintf(`{"state":"standby","mode":"none (stopped)","rung":"none (stopped)","configHash":%q,"version":"v1"}`, javaConfig.Config.Hash()),
+	require.JSONEq(t, fmt.Sprintf(`{"state":"standby","mode":"none (stopped)","configHash":%q,"version":"v1"}`, javaConfig.Config.Hash()),
 		a.annotation(reclaim.AnnotationAgentState))
 }
 

@@ -85,8 +85,6 @@ type AgentState struct {
 	State string `json:"state"`
 	// Mode is the detection mode and its reason: "proc-connector" or "poll (no ACK within 1s)".
 	Mode string `json:"mode,omitempty"`
-	// Deprecated: Use Mode. In JSON, this key has the same value with "sweep" instead of "poll".
-	Rung string `json:"rung,omitempty"`
 	// ConfigHash is Config.Hash of the configuration in force.
 	ConfigHash string `json:"configHash,omitempty"`
 	// Version of the agent.

@@ -60,11 +60,6 @@ func ConfigFor(killIfCommands []string) Config {
 	return c
 }
 
-// Project returns the configuration for spec.killIfCommands.
-//
-// Deprecated: Use ConfigFor.
-func Project(killIfCommands []string) Config { return ConfigFor(killIfCommands) }
-
 // splitEntry returns what an entry of spec.killIfCommands adds to each list, or empty strings. The
 // substring keeps its spaces, because "java " is a way to exclude javac.
 func splitEntry(entry string) (command, substring string) {

@@ -1,11 +1,9 @@
 package reclaim
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -39,20 +37,6 @@ func (s AgentState) Interval() time.Duration {
 // Timeout returns the time without a change of RenewedAt after which the agent counts as not armed.
 func (s AgentState) Timeout() time.Duration { return s.Interval() + RenewTimeout - RenewInterval }
 
-// MarshalJSON also writes the mode under its deprecated key.
-func (s AgentState) MarshalJSON() ([]byte, error) {
-	type fields AgentState
-	s.Rung = cmp.Or(replacePrefix(s.Mode, "poll", "sweep"), s.Rung)
-	return json.Marshal(fields(s))
-}
-
-func replacePrefix(s, from, to string) string {
-	if rest, found := strings.CutPrefix(s, from); found {
-		return to + rest
-	}
-	return s
-}
-
 // ParseAgentState parses AnnotationAgentState. The node can write any text, so a value that the
 // agent cannot have written is an error, and strings are made printable. Unknown keys of a newer
 // agent are ignored.
@@ -64,10 +48,9 @@ func ParseAgentState(text string) (AgentState, error) {
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		return AgentState{}, errors.New("not JSON")
 	}
-	for _, field := range []*string{&s.State, &s.Mode, &s.Rung, &s.ConfigHash, &s.Version, &s.RenewedAt} {
+	for _, field := range []*string{&s.State, &s.Mode, &s.ConfigHash, &s.Version, &s.RenewedAt} {
 		*field = CleanReason(*field)
 	}
-	s.Mode = cmp.Or(s.Mode, replacePrefix(s.Rung, "sweep", "poll"))
 	s.AlreadyRunning = ShortEntries(s.AlreadyRunning)
 	switch s.State {
 	case StateInert, StateArmed, StateRequesting, StateRequested, StateStandby:

@@ -12,7 +12,7 @@ import (
 )
 
 func TestParseAgentState_CleansTheNodesText(t *testing.T) {
-	got, err := reclaim.ParseAgentState(`{"state":"armed","mode":"poll\n\u001b[31m","configHash":"ab","version":"v1","later":true}`)
+	got, err := reclaim.ParseAgentState(`{"state":"armed","mode":"poll\n\u001b[31m","configHash":"ab","version":"v1","rung":"sweep"}`)
 	require.NoError(t, err)
 	require.Equal(t, reclaim.AgentState{State: "armed", Mode: "poll??[31m", ConfigHash: "ab", Version: "v1"}, got)
 	for text, fault := range map[string]string{
@@ -40,12 +40,4 @@ func TestShortEntries_FitInTheAnnotation(t *testing.T) {
 func TestBroadSubstrings(t *testing.T) {
 	require.Equal(t, []string{"java", "pycharm"},
 		reclaim.ConfigFor([]string{"java", "go", "pycharm", "intellij", "/bin/java", "a b", "idea.sh"}).BroadSubstrings())
-}
-
-func TestAgentState_HasTheModeUnderBothKeys(t *testing.T) {
-	state, err := reclaim.ParseAgentState(`{"state":"armed","rung":"sweep (no ACK)"}`)
-	require.NoError(t, err)
-	text, err := json.Marshal(reclaim.AgentState{State: state.State, Mode: state.Mode})
-	require.NoError(t, err)
-	require.JSONEq(t, `{"state":"armed","mode":"poll (no ACK)","rung":"sweep (no ACK)"}`, string(text))
 }

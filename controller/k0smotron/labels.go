@@ -32,19 +32,6 @@ func KubeletLabels(sm *v1alpha1.ScheduledMachine) map[string]string {
 	return labels
 }
 
-// SetsRoleLabel reports whether args has a node-role.kubernetes.io label, in --labels or in the kubelet's
-// --node-labels. The kubelet exits if it gets such a label.
-//
-// Deprecated: Use KubeletLabels, because the kubelet rejects other labels too.
-func SetsRoleLabel(sm *v1alpha1.ScheduledMachine) bool {
-	for key := range KubeletLabels(sm) {
-		if strings.HasPrefix(key, "node-role.kubernetes.io/") {
-			return true
-		}
-	}
-	return false
-}
-
 // withPlaceholders puts Computed in place of what the shell, cloud-init or systemd would replace. If
 // such a part prints flags for labels, those flags stay. Each ends in Computed, because the command
 // may append to its last label.

@@ -43,7 +43,7 @@ const (
 
 // Metrics are the counters and histograms of the controller. There is one instance per process.
 type Metrics struct {
-	reconciles, errors, replacements         *prometheus.CounterVec
+	errors, replacements                     *prometheus.CounterVec
 	evaluations, requests, drains, evictions *prometheus.CounterVec
 	returns                                  prometheus.Counter
 	waiting, failing                         prometheus.Gauge
@@ -67,7 +67,6 @@ func waitBuckets() []float64 {
 // New creates and registers the metrics.
 func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error) {
 	m := &Metrics{
-		reconciles:   counter("reconciles_total", "Completed reconciles by controller and result. Deprecated: use controller_runtime_reconcile_total.", "controller", "result"),
 		errors:       counter("errors_total", "Reconcile errors by controller and kind. Failed watches of the management cluster have the controller informers.", "controller", "kind"),
 		replacements: counter("replacements_total", "Broken Machines that were removed, by reason: NodeNotReady, AgentNotArmed or AddressInUse.", "reason"),
 		evaluations: counter("schedule_evaluations_total",
@@ -92,7 +91,7 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 	}
 	m.zero()
 	for _, collector := range []prometheus.Collector{
-		m.reconciles, m.errors, m.replacements, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.failing, m.requested, m.steps, m.duration,
+		m.errors, m.replacements, m.evaluations, m.requests, m.drains, m.evictions, m.returns, m.waiting, m.failing, m.requested, m.steps, m.duration,
 	} {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("registering metrics: %w", err)

@@ -14,13 +14,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// Reconciler wraps a reconciler to count its results and errors and to find stuck reconciles.
+// Reconciler wraps a reconciler to count its errors and to find stuck reconciles.
 func (m *Metrics) Reconciler(controller string, inner reconcile.Reconciler) reconcile.Reconciler {
 	m.zeroErrors(controller)
 	return reconcile.Func(func(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 		defer m.running.begin()()
 		result, err := inner.Reconcile(ctx, request)
-		m.reconciles.WithLabelValues(controller, resultOf(result, err)).Inc()
 		if err != nil {
 			m.errors.WithLabelValues(controller, kindOf(err)).Inc()
 		}
@@ -43,16 +42,6 @@ func (m *Metrics) zeroErrors(controller string) {
 	for _, kind := range []string{"conflict", "permission", "invalid", "timeout", "unreachable", "other"} {
 		m.errors.WithLabelValues(controller, kind)
 	}
-}
-
-func resultOf(result ctrl.Result, err error) string {
-	switch {
-	case err != nil:
-		return "error"
-	case result.RequeueAfter > 0:
-		return "requeue"
-	}
-	return "success"
 }
 
 // kindOf returns the kind of an error, for example conflict or timeout.

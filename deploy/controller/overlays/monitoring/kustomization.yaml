@@ -1,5 +1,0 @@
-# Deprecated: use deploy/monitoring.
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-resources:
-  - ../../../monitoring
