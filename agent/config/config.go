@@ -36,8 +36,6 @@ type Snapshot struct {
 	Present bool
 	// Own is true when that file was not written by the controller.
 	Own bool
-	// SlowRenewal is true when that file has the line reclaim.ConfigSlowRenewal.
-	SlowRenewal bool
 	// LendWhileLocked is true when that file has the line reclaim.ConfigLendWhileLocked.
 	LendWhileLocked bool
 	// Fault is why the file on disk is not in force. It is nil if the file is valid or missing.
@@ -74,8 +72,8 @@ func Read(path string, check func(reclaim.Config) error) (Snapshot, error) {
 	if err == nil && check(c) != nil { // check reads /proc, so it is not called per entry without need
 		c, warnings, err = reclaim.Load(path, data, check)
 	}
-	own, slow := !bytes.HasPrefix(data, []byte(reclaim.ConfigHeader)), bytes.Contains(data, []byte(reclaim.ConfigSlowRenewal))
-	return Snapshot{Config: c, Present: true, Own: own, SlowRenewal: slow, LendWhileLocked: lendsWhileLocked(data), Warnings: warnings}, err
+	own := !bytes.HasPrefix(data, []byte(reclaim.ConfigHeader))
+	return Snapshot{Config: c, Present: true, Own: own, LendWhileLocked: lendsWhileLocked(data), Warnings: warnings}, err
 }
 
 // lendsWhileLocked compares whole lines, because an entry may have the same text.
@@ -172,7 +170,7 @@ func (f *File) next() Snapshot {
 }
 
 func same(a, b Snapshot) bool {
-	return reflect.DeepEqual(a.Config, b.Config) && a.Present == b.Present && a.Own == b.Own && a.SlowRenewal == b.SlowRenewal &&
+	return reflect.DeepEqual(a.Config, b.Config) && a.Present == b.Present && a.Own == b.Own &&
 		a.LendWhileLocked == b.LendWhileLocked && text(a.Fault) == text(b.Fault)
 }
 

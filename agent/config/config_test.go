@@ -91,18 +91,6 @@ func TestFile_ReportsWhoWroteTheListInForce(t *testing.T) {
 	require.True(t, own(bad))
 }
 
-func TestFile_FollowsTheRenewalLineOfTheListInForce(t *testing.T) {
-	f := New(filepath.Join(t.TempDir(), "reclaim.toml"), refuseInit, slog.New(slog.DiscardHandler))
-	slow := func(text string) bool {
-		write(t, f.path, text)
-		f.load()
-		return f.current.SlowRenewal
-	}
-	require.True(t, slow(reclaim.ConfigSlowRenewal+"\n"+java))
-	require.True(t, slow(bad))
-	require.False(t, slow(java))
-}
-
 func (f followed) next() Snapshot {
 	f.t.Helper()
 	select {

@@ -24,13 +24,11 @@ func TestState_IsRenewedOnlyWhileArmed(t *testing.T) {
 			synctest.Wait()
 			return len(a.patches) - before
 		}
-		require.Equal(t, 10, writesIn(10*reclaim.RenewInterval))
-		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), time.Now().UTC().Format(time.RFC3339))
-		a.config <- config.Snapshot{Config: javaConfig.Config, Present: true, SlowRenewal: true}
 		require.Equal(t, 3, writesIn(15*time.Minute))
+		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), time.Now().UTC().Format(time.RFC3339))
 		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), `"slowRenewal":true`)
-		a.config <- javaConfig // of an earlier controller
-		require.Equal(t, 2, writesIn(reclaim.RenewTimeout))
+		a.config <- config.Snapshot{Config: javaConfig.Config, Present: true, Own: true}
+		require.Equal(t, 10, writesIn(10*reclaim.RenewInterval))
 		require.NotContains(t, a.annotation(reclaim.AnnotationAgentState), "slowRenewal")
 		a.config <- config.Snapshot{}
 		require.Zero(t, writesIn(10*reclaim.RenewInterval))

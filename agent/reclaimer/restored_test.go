@@ -22,7 +22,7 @@ func TestState_IsRenewedAfterARestore(t *testing.T) {
 				a.views <- node.View{Standing: node.Present, Node: last}
 				a.views <- node.View{Standing: standing, Node: last}
 				a.views <- node.View{Standing: node.Present, Node: a.edit(func(*node.Node) { a.fakeNode.version = 10 })}
-				for range reclaim.RenewInterval / time.Second {
+				for range reclaim.SlowRenewInterval / time.Second {
 					<-time.After(time.Second)
 					a.turn()
 				}

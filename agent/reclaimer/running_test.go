@@ -21,7 +21,7 @@ var (
 )
 
 func stateWith(c config.Snapshot, more string) string {
-	return fmt.Sprintf(`{"state":"armed","mode":"proc-connector","configHash":%q,"version":"v1"%s}`, c.Config.Hash(), more)
+	return fmt.Sprintf(`{"state":"armed","mode":"proc-connector","configHash":%q,"version":"v1"%s,"slowRenewal":true}`, c.Config.Hash(), more)
 }
 
 func (a *agent) stateWithoutTime() string {

@@ -68,7 +68,7 @@ func (r *Reclaimer) announce(ctx context.Context) {
 // could store a request: its loop runs, and its credential works. The observer's beats trigger it.
 // It uses the wall clock, because the monotonic one stops while the host sleeps.
 func (r *Reclaimer) renew() {
-	interval := reclaim.AgentState{SlowRenewal: r.config.SlowRenewal}.Interval()
+	interval := reclaim.AgentState{SlowRenewal: !r.config.Own}.Interval()
 	if now := r.opts.Clock.Now().Round(0); now.Sub(r.renewedAt).Abs() >= interval {
 		r.renewedAt = now
 	}
@@ -125,7 +125,7 @@ func (r *Reclaimer) stateText(s State) string {
 	}
 	if s == Armed {
 		state.AlreadyRunning = reclaim.ShortEntries(r.alreadyRunning())
-		state.RenewedAt, state.SlowRenewal = r.renewedAt.UTC().Format(time.RFC3339), r.config.SlowRenewal
+		state.RenewedAt, state.SlowRenewal = r.renewedAt.UTC().Format(time.RFC3339), !r.config.Own
 	}
 	text, _ := json.Marshal(state) // marshalling strings cannot fail
 	return string(text)

@@ -71,8 +71,8 @@ const (
 )
 
 // An armed agent changes AgentState.RenewedAt every RenewInterval. After RenewTimeout without a
-// change, it counts as not armed. With ConfigSlowRenewal it uses SlowRenewInterval, at which the
-// kubelet writes an unchanged Node, because each write reaches every watcher of Nodes.
+// change, it counts as not armed. With a list from the controller it uses SlowRenewInterval, at
+// which the kubelet writes an unchanged Node, because each write reaches every watcher of Nodes.
 const (
 	RenewInterval     = 50 * time.Second
 	RenewTimeout      = 2 * time.Minute
@@ -104,8 +104,3 @@ type AgentState struct {
 
 // ConfigHeader is the beginning of every reclaim.toml that the controller writes.
 const ConfigHeader = "# spec.killIfCommands of ScheduledMachine "
-
-// ConfigSlowRenewal is a line of reclaim.toml by which the controller accepts SlowRenewInterval. It
-// is a comment, because earlier agents refuse unknown keys. An earlier controller rewrites the file
-// without it, so that a downgrade takes no agent for silent.
-const ConfigSlowRenewal = "# renewal: slow"

@@ -35,11 +35,11 @@ func newList(sm *v1alpha1.ScheduledMachine) (list, error) {
 	l.config = reclaim.ConfigFor(sm.Spec.KillIfCommands)
 	l.hash = l.config.Hash()
 	toml, err := l.config.Encode()
-	options := reclaim.ConfigSlowRenewal
+	var options string
 	if sm.Spec.LendWhileLocked {
-		options += "\n" + reclaim.ConfigLendWhileLocked
+		options = reclaim.ConfigLendWhileLocked + "\n"
 	}
-	l.text = fmt.Sprintf(reclaim.ConfigHeader+"%s/%s. Change it there: an edit here is overwritten.\n%s\n%s",
+	l.text = fmt.Sprintf(reclaim.ConfigHeader+"%s/%s. Change it there: an edit here is overwritten.\n%s%s",
 		sm.Namespace, sm.Name, options, toml)
 	l.textHash = childcluster.HashText(l.text)
 	return l, err

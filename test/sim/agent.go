@@ -227,7 +227,7 @@ func (a *agent) report(state *reclaim.AgentState) {
 	}
 	if h.Renews {
 		state.RenewedAt = time.Now().UTC().Format(time.RFC3339)
-		state.SlowRenewal = strings.Contains(a.text, reclaim.ConfigSlowRenewal)
+		state.SlowRenewal = strings.HasPrefix(a.text, reclaim.ConfigHeader)
 		h.during(state.Interval(), func() { a.report(state) })
 	}
 	a.write(state, state.RenewedAt)
