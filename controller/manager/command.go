@@ -42,8 +42,6 @@ type Options struct {
 	// AssumeHostOffAfter is the time after which the volumes of a silent host are detached; 0 means
 	// never.
 	AssumeHostOffAfter time.Duration
-	// LateCordon cordons a Node when its drain begins, instead of when its schedule closes.
-	LateCordon bool
 	// MaxJoins is the maximum number of hosts that join at the same time; 0 means no limit.
 	MaxJoins int
 	// HealthAddress and MetricsAddress are the addresses to listen on; "0" disables them.
@@ -104,7 +102,6 @@ func (o *Options) addFlags(flags *pflag.FlagSet) {
 	flags.DurationVar(&o.AssumeHostOffAfter, "assume-host-off-after", 0,
 		"Detach the volumes of a host whose kubelet and SSH port have been unresponsive for this long. "+
 			"If the host is still running, it can then corrupt the volumes. 0 means never")
-	flags.BoolVar(&o.LateCordon, "late-cordon", false, "Cordon a Node after spec.gracefulShutdownTimeout, instead of when its schedule closes")
 	flags.IntVar(&o.MaxJoins, "max-joins", o.MaxJoins,
 		"Maximum number of hosts that join at the same time. Keep it below the infrastructure provider's number of workers. 0 means no limit")
 	flags.StringVar(&o.HealthAddress, "health-address", ":8081", "Address on which to serve /healthz and /readyz, or 0 to disable them")

@@ -77,7 +77,7 @@ func Wire(p Parts, o Options) Reconcilers {
 		},
 		Machines: &scheduledmachine.Reconciler{
 			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Version: p.Version, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
-			Hosts: hosts, Fleets: fleets, DrainRules: p.DrainRules, LateCordon: o.LateCordon,
+			Hosts: hosts, Fleets: fleets, DrainRules: p.DrainRules,
 			Joins: scheduledmachine.JoinQueue{Limit: o.MaxJoins}, Providers: scheduledmachine.Providers{Informers: p.Providers},
 		},
 		Agents: &agentconfig.Reconciler{

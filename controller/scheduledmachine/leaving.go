@@ -69,7 +69,7 @@ func (r *Reconciler) awaitGrace(ctx context.Context, s *scope) (wait, error) {
 	}
 	grace := wait{reason: v1alpha1.ReasonGracePeriod, explained: true, until: end,
 		message: fmt.Sprintf("The drain of Node %s begins at %s, after spec.gracefulShutdownTimeout", node, clock(end))}
-	if r.LateCordon || s.node == nil {
+	if s.node == nil {
 		return grace, nil
 	}
 	if err := r.cordon(ctx, s); errors.Is(err, errStoring) {

@@ -64,8 +64,6 @@ type Reconciler struct {
 	Hosts hostprobe.Hosts
 	// Fleets decides what happens to machines that do not work.
 	Fleets *fleet.Reconciler
-	// LateCordon cordons a Node when its drain begins, instead of when its schedule closes.
-	LateCordon bool
 	// Joins limits the hosts that join at the same time.
 	Joins JoinQueue
 	// Metrics counts reconciles, evaluations, drains and evictions.

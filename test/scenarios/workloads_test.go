@@ -207,17 +207,14 @@ func TestOwnCleanUp_PodsEndWithinFourSeconds(t *testing.T) {
 }
 
 func TestScheduleEnd_CordonsBeforeGracePeriod(t *testing.T) {
-	for _, late := range []bool{false, true} {
-		withDesk(t, func(_ *testing.T, d hostFixture) {
-			d.w.StartController(sim.Flags{LateCordon: late})
-			d.w.Lent(d.Name)
-			d.Edit(onlyAtNoon)
-			d.w.Pass(time.Second)
-			d.w.Always("pods run on", 4*time.Minute, func() bool { return d.Schedulable() == late && d.Containers() == d.Capacity })
-			d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
-			d.AwaitLent(time.Second)
-		})
-	}
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.w.Lent(d.Name)
+		d.Edit(onlyAtNoon)
+		d.w.Pass(time.Second)
+		d.w.Always("pods run on", 4*time.Minute, func() bool { return !d.Schedulable() && d.Containers() == d.Capacity })
+		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
+		d.AwaitLent(time.Second)
+	})
 }
 
 func TestVolume_IsUnmountedDespiteRestartOfController(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 
 // Flags are the controller's options. Zero values are the defaults.
 type Flags struct {
-	SuspendEject, LateCordon bool
-	AssumeHostOffAfter       time.Duration
+	SuspendEject       bool
+	AssumeHostOffAfter time.Duration
 }
 
 // Plant puts a fault into the reconcilers before they start.
@@ -31,7 +31,7 @@ func (r *Replica) product() []setup.Controller {
 	utilruntime.Must(err)
 	live := apiserver.NewClient(r.Management, r.Transport(r, r.Management))
 	options := manager.Defaults()
-	options.SuspendEject, options.LateCordon, options.AssumeHostOffAfter = r.Flags.SuspendEject, r.Flags.LateCordon, r.Flags.AssumeHostOffAfter
+	options.SuspendEject, options.AssumeHostOffAfter = r.Flags.SuspendEject, r.Flags.AssumeHostOffAfter
 	r.written = &written{Reader: r.management, versions: map[client.ObjectKey]string{}, changed: make(chan struct{})}
 	reconcilers := manager.Wire(manager.Parts{
 		Client: cachedClient{r.written.record(live), r.management}, Live: live, Consistent: r.written, Providers: &r.providers,
