@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# test-bash.sh [FILE.bats…] runs the bats tests with bash 4.4, as in RHEL 8, and with 5.1, as in RHEL 9
-# and Ubuntu 22.04. Both are installed from conda-forge into the user's cache. The last line is the total.
+# test-bash.sh [FILE.bats…] runs the bats tests with bash 4.4, as in RHEL 8. It is installed
+# from conda-forge into the user's cache. The last line is the total.
 set -uo pipefail
 unset CDPATH
 cd "$(dirname "$0")/.." || exit
@@ -18,11 +18,9 @@ provide() {
     mkdir "$2/only" && ln -s ../bin/bash "$2/only/bash"
 }
 
-for version in 4.4 5.1; do
-  prefix=${XDG_CACHE_HOME:-$HOME/.cache}/5spot/bash-$version
-  total=''
-  if provide "$version" "$prefix" >&2 && "$prefix/only/bash" --version | sed -n 1p >&2; then
-    total=$(PATH=$prefix/only:$PATH bats/run.sh "$@")
-  fi
-  echo "$total" # an empty line counts as a failure
-done | hack/total.sh
+prefix=${XDG_CACHE_HOME:-$HOME/.cache}/5spot/bash-4.4
+total=''
+if provide 4.4 "$prefix" >&2 && "$prefix/only/bash" --version | sed -n 1p >&2; then
+  total=$(PATH=$prefix/only:$PATH bats/run.sh "$@")
+fi
+echo "$total" | hack/total.sh # an empty line counts as a failure

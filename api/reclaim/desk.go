@@ -1,8 +1,8 @@
 package reclaim
 
 // ConfigLendWhileLocked is a line of reclaim.toml that stands for spec.lendWhileLocked. It is a
-// comment, so that an earlier agent and the shell tool can read the file. They request the removal
-// as soon as they find a listed program.
+// comment, so that the shell tool can read the file. That tool requests the removal as soon as it
+// finds a listed program.
 const ConfigLendWhileLocked = "# lend-while-locked: true"
 
 // Reasons of a request with spec.lendWhileLocked, when the owner returns to a listed program that

@@ -19,7 +19,7 @@ func (s *ScheduledMachineSpec) DisabledBy() string {
 func (s *ScheduledMachineSpec) IsEnabled() bool { return s.DisabledBy() == "" }
 
 // EnabledField returns the field that afterReclaim: DisableSchedule writes. It is the one that
-// earlier versions read beside this form of schedule, so a machine stays out after a downgrade.
+// manifests have beside this form of schedule.
 func (s *ScheduledMachineSpec) EnabledField() string {
 	if s.Schedule.IsReference() {
 		return "spec.enabled"

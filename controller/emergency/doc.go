@@ -6,7 +6,7 @@
 //	                             → event → Machine gone → final status
 //
 // The guard on the host kills the pods when the Node is gone. k0smotron's clean-up does that for
-// the kill switch, and on hosts with an earlier agent or guard, or with the shell tool.
+// the kill switch, and on hosts whose guard is not told about a deleted Node.
 //
 // removal.go has the urgent part, clearing.go what runs beside it, kubelet.go the wait for the
 // kubelet, and await.go the other steps that wait. failure.go reports requests that keep failing.

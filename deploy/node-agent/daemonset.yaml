@@ -53,8 +53,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
         # A confined container can neither write to these directories nor connect to systemd. Hosts
-        # without SELinux or AppArmor ignore the respective setting. Kubernetes before 1.30 does not
-        # know appArmorProfile: docs/guides/versions.md has the annotation for it.
+        # without SELinux or AppArmor ignore the respective setting.
         seLinuxOptions:
           type: spc_t
         appArmorProfile:
