@@ -68,4 +68,7 @@ type WakeStatus struct {
 	// nextAt. If nextAt is unset, the pause ends at the next join, or with `kubectl fivespot return`.
 	// +optional
 	Refused bool `json:"refused,omitempty"`
+	// suspendedBy is the cause of the condition WakeSuspended: KeptByOwner or UnknownCause.
+	// +optional
+	SuspendedBy string `json:"suspendedBy,omitempty"`
 }

@@ -70,7 +70,7 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, er
 		err = failure.OfChild(ignoreGone(drain.TakeOutOfService(ctx, s.child, node, host.Off)))
 	}
 	holdup := capi.Holdup{Reason: v1alpha1.ReasonHostAway, Message: host.Waiting, Stuck: true}
-	return hostprobe.Interval, errors.Join(err, r.storeHoldup(ctx, s, holdup), r.storeUnexplained(ctx, s, host.Unexplained))
+	return hostprobe.Interval, errors.Join(err, r.storeHoldup(ctx, s, holdup, host.MayWrite), r.storeUnexplained(ctx, s, host.Unexplained))
 }
 
 // checkHost probes the host, unless its request or its kubelet proves that it is up.
@@ -177,5 +177,5 @@ func (r *Reconciler) awaitMachine(ctx context.Context, s *scope) (time.Duration,
 	if err != nil {
 		return 0, err
 	}
-	return machinePollInterval, r.storeHoldup(ctx, s, capi.ExplainDeletion(s.sm, machine, cluster, infrastructure))
+	return machinePollInterval, r.storeHoldup(ctx, s, capi.ExplainDeletion(s.sm, machine, cluster, infrastructure), false)
 }

@@ -71,9 +71,6 @@ func (r *Reconciler) storeResult(ctx context.Context, s *scope) error {
 	err := r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
 		if s.reclaim != nil {
 			status.Reclaim.Removal = withKnownTimes(*s.steps)
-			if s.steps.NodeDeletedAt != nil && status.Reclaim.NodeDeletedAt == nil {
-				status.Reclaim.AnnotationsClearedAt = s.steps.MachineGoneAt // for clients of earlier versions
-			}
 		} else {
 			status.Termination = new(withKnownTimes(*s.steps))
 		}
@@ -91,11 +88,11 @@ func (r *Reconciler) storeResult(ctx context.Context, s *scope) error {
 }
 
 // storeHoldup sets the condition ShuttingDown if only a user can unblock the deletion of the
-// Machine.
-func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Holdup) error {
+// Machine. mayWrite is that of hostprobe.Verdict.
+func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Holdup, mayWrite bool) error {
 	shown := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionShuttingDown)
 	nothingToShow := shown == nil && !holdup.Stuck
-	alreadyShown := shown != nil && shown.Message == holdup.Message
+	alreadyShown := shown != nil && shown.Message == holdup.Message && s.sm.Status.HostMayWrite == mayWrite
 	if nothingToShow || alreadyShown {
 		return nil
 	}
@@ -109,7 +106,7 @@ func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Hold
 			meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
 		}
 		meta.SetStatusCondition(&status.Conditions, condition)
-		if holdup.Reason != v1alpha1.ReasonHostAway {
+		if status.HostMayWrite = mayWrite; holdup.Reason != v1alpha1.ReasonHostAway {
 			meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
 			return
 		}

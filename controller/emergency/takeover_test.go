@@ -30,7 +30,6 @@ func TestTakeover_StoresNoTimeForStepsOfThePreviousLeader(t *testing.T) {
 		record := status.Termination
 		if !killSwitch {
 			record = &status.Reclaim.Removal
-			require.NotNil(t, status.Reclaim.AnnotationsClearedAt)
 		}
 		require.NotNil(t, record.MachineGoneAt)
 		for step, at := range stepTimes(record) {

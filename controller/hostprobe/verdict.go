@@ -34,6 +34,8 @@ type Verdict struct {
 	// Off reports whether a silent host is known to be switched off, so that its volumes can be
 	// detached. Silence alone is no proof: the host may be asleep, or its network down.
 	Off bool
+	// MayWrite reports whether the Machine waits for a host that may still write to its volumes.
+	MayWrite bool
 	// Proven has the key that the host has proved to Identify, if any.
 	Proven Record
 	// Unverified has cause and remedy if the host answers Identify without proving its recorded key.
@@ -57,7 +59,7 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 		ctrl.LoggerFrom(ctx).Info("Abandoning a host that does not answer", "address", address)
 		return Verdict{GivenUp: true}, nil
 	}
-	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address, mayWrite), Unexplained: unexplained(sm, machine, node, address)}
+	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address, mayWrite), Unexplained: unexplained(sm, machine, node, address), MayWrite: mayWrite}
 	if overdue && verdict.Unexplained == "" {
 		verdict.Unexplained = "Host " + address + " does not answer, and is not abandoned because it may still write to its volumes. " +
 			"Switch it on, or follow the condition HostAway"
@@ -121,15 +123,12 @@ func (h Hosts) knownOff(sm *v1alpha1.ScheduledMachine, silentSince, now time.Tim
 	return strings.EqualFold(confirmed, silentSince.UTC().Format(time.RFC3339)) || h.AssumeOffAfter > 0 && now.Sub(silentSince) >= h.AssumeOffAfter
 }
 
-// keptForVolumes is part of the message of the condition HostAway while mayWrite is true.
-const keptForVolumes = "because its Node has volumes in use"
-
 // mayWrite reports whether a host has volumes and is not known to be off. Without its Node, they would
 // be attached to a second host. If the Node cannot be read, as after a restart of the controller, the
-// last result in the condition HostAway counts.
+// last result in the status counts.
 func (h Hosts) mayWrite(sm *v1alpha1.ScheduledMachine, node *childcluster.Node, away *metav1.Condition, now time.Time) bool {
 	if node == nil {
-		return away != nil && strings.Contains(away.Message, keptForVolumes)
+		return away != nil && sm.Status.HostMayWrite
 	}
 	off := node.Silent && h.knownOff(sm, node.Since, now)
 	return node.UsesVolumes() && !off && !node.OutOfService
@@ -152,7 +151,7 @@ func givenUp(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, 
 func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string, mayWrite bool) string {
 	limit := fmt.Sprintf("or for %d days. That time can start again if its Node is Ready", AbandonDelay/(24*time.Hour))
 	if mayWrite {
-		limit = keptForVolumes
+		limit = "because its Node has volumes in use"
 	}
 	return fmt.Sprintf("Host %s does not answer over SSH, so Machine %s stays until it does, %s. "+
 		"If the address is wrong, correct it in %s %s. "+

@@ -10,7 +10,7 @@ import (
 // JoinRefusalReason is why a host did not join.
 type JoinRefusalReason string
 
-// Reasons of a refusal. Message describes each of them.
+// Reasons of a refusal. The status stores their values. Message describes each of them.
 const (
 	ProgramRuns      JoinRefusalReason = "ProgramRuns"
 	KeptByOwner      JoinRefusalReason = "KeptByOwner"
@@ -94,10 +94,6 @@ func refusals() map[JoinRefusalReason]refusal {
 	}
 }
 
-// UnknownCauseWords are in the message of the condition WakeSuspended if UnknownCause has caused it. The
-// controller and the kubectl plugin search stored messages for them, so they must not change.
-const UnknownCauseWords = "an unknown cause"
-
 // JoinRefusal returns why a host refused to join, from the failure message of its RemoteMachine.
 // refused is false for any other failure. A user's command that exits with the same status counts
 // as a refusal. So does a condition without an exit status, because it may hide the owner's refusal.
@@ -109,25 +105,17 @@ func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool)
 	if status == 0 && strings.HasPrefix(failureMessage, conditionPrefix) {
 		return UnknownCause, true
 	}
-	if status == 0 {
-		return "", false
-	}
 	for name, refusal := range refusals() {
-		if refusal.status == status {
+		if status != 0 && refusal.status == status {
 			return name, true
 		}
 	}
 	return "", false
 }
 
-// CauseIsNotKeep reports whether a failed join is known to have passed the test for /etc/5spot/keep. An
-// earlier failure, such as that of an upload, may hide the owner's opt-out.
-func CauseIsNotKeep(failureMessage string) bool {
-	return FailedPast(failureMessage, KeptByOwner.Message())
-}
-
-// FailedPast reports whether a failed join has passed the check that caused an earlier refusal.
-func FailedPast(failureMessage, refusalMessage string) bool {
+// FailedPast reports whether a failed join is known to have passed the check of an earlier refusal. A
+// failure before that check, such as that of an upload, proves nothing.
+func FailedPast(failureMessage string, earlier JoinRefusalReason) bool {
 	// A status above 128 stands for a signal, for example from a shutdown during the check.
 	if status := exitStatus(failureMessage); status == 0 || status > 128 {
 		return false
@@ -142,20 +130,7 @@ func FailedPast(failureMessage, refusalMessage string) bool {
 		HostNotWritable, ToolMissing, ResetFailed, KeptByOwner, HostUnchecked, ProgramRuns, OtherK0s, OtherKubelet,
 		PortInUse, FirewallUntested, FirewallAtRisk, FirewallUnlisted, DiskFull, ForeignFiles, OnBattery, ReserveTooLarge, MemoryInUse,
 	}
-	passed := order[:max(0, slices.Index(order, reason))]
-	return slices.ContainsFunc(passed, func(check JoinRefusalReason) bool { return check.Message() == CurrentMessage(refusalMessage) })
-}
-
-// CurrentMessage returns this release's wording for the stored message of a refusal. The condition
-// HostUnfit identifies a refusal only by its message, so the first sentence must never change.
-func CurrentMessage(stored string) string {
-	cause, _, _ := strings.Cut(stored, ". ")
-	for _, refusal := range refusals() {
-		if strings.HasPrefix(refusal.message, cause+". ") {
-			return refusal.message
-		}
-	}
-	return stored
+	return slices.Contains(order[:max(0, slices.Index(order, reason))], earlier)
 }
 
 // NeedsPerson reports whether the refusal lasts until the host or the spec is corrected. The other

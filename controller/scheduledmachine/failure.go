@@ -3,7 +3,6 @@ package scheduledmachine
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync/atomic"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -65,12 +64,12 @@ func (r *Reconciler) awaitsNextAttempt(s *scope, known failure.Series) bool {
 	return queued && s.showsAttempt()
 }
 
-// showsAttempt reports whether the stored status shows the join queue or a failed creation. It does
-// not if the request that has failed was the update of the status.
+// showsAttempt reports whether the stored status shows a machine that is due, or a failed creation. It
+// may not if the request that has failed was the update of the status.
 func (s *scope) showsAttempt() bool {
-	ready := s.condition(v1alpha1.ConditionReady)
-	return ready.reason == v1alpha1.ReasonAPIError || ready.reason == v1alpha1.ReasonRefused ||
-		ready.message == queuedMessage || strings.HasPrefix(ready.message, retryingPrefix)
+	reason := s.condition(v1alpha1.ConditionReady).reason
+	isDue := reason == v1alpha1.ReasonPending && s.condition(v1alpha1.ConditionHostAway) == verdict{}
+	return isDue || reason == v1alpha1.ReasonAPIError || reason == v1alpha1.ReasonRefused
 }
 
 // keepRejection keeps the stored text of a rejection of the same spec.

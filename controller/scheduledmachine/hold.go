@@ -128,7 +128,7 @@ func (r *Reconciler) disableSchedule(ctx context.Context, s *scope) error {
 		}
 	}
 	if reclaimed.ScheduleDisabledAt == nil {
-		reclaimed.ScheduleDisabledAt, reclaimed.ScheduleDisabledGeneration = new(times.Micro(s.now)), s.sm.Generation
+		reclaimed.ScheduleDisabledAt = new(times.Micro(s.now))
 	}
 	return nil
 }

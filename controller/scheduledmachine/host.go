@@ -47,6 +47,8 @@ func (s *scope) setHostAway() {
 	message := s.host.Waiting
 	if message == "" && mayBeAway {
 		message = s.condition(v1alpha1.ConditionHostAway).message
+	} else {
+		s.sm.Status.HostMayWrite = s.host.MayWrite
 	}
 	s.setWhileTrue(v1alpha1.ConditionHostAway, message != "", v1alpha1.ReasonHostAway, message)
 }

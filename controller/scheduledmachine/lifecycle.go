@@ -55,7 +55,7 @@ func (r *Reconciler) lifecycle() map[state]row {
 // observation returns the steps that fill the scope. None of them waits, or writes to an API server.
 func (r *Reconciler) observation() []step {
 	return []step{
-		r.readSchedule, r.readCluster, r.readMachine, r.readAddressChange, r.readNode, r.readProtection, planTaints, r.inspectHost,
+		r.readSchedule, r.readCluster, r.readMachine, r.readNode, r.readProtection, planTaints, r.inspectHost,
 		r.recheckHostKey, r.readProviderQueue, r.diagnose, r.readDecision,
 	}
 }

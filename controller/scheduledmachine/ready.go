@@ -74,9 +74,6 @@ func watchAgent(_ context.Context, s *scope) (wait, error) {
 	return wait{until: s.agentOverdueAt()}, nil
 }
 
-// retryingPrefix begins the message about an API error that has not persisted yet.
-const retryingPrefix = "Retrying: "
-
 // withdrawReady follows an API error, after which the conditions are kept. That must not leave a
 // machine Ready that was out of its cluster and has become due.
 func (s *scope) withdrawReady() {
@@ -89,7 +86,7 @@ func (s *scope) withdrawReady() {
 	if outdated := wasOut || isNew; !outdated || !s.facts().due() {
 		return
 	}
-	s.sm.Status.Phase, s.sm.Status.Message = v1alpha1.PhasePending, short(retryingPrefix+failure.Describe(s.fault))
+	s.sm.Status.Phase, s.sm.Status.Message = v1alpha1.PhasePending, short("Retrying: "+failure.Describe(s.fault))
 	s.set(v1alpha1.ConditionScheduled, s.scheduled())
 	s.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonPending, s.sm.Status.Message))
 }

@@ -77,9 +77,7 @@ type Reconciler struct {
 	creating    sync.Map
 	failures    failures
 	protections protection.Cache
-	// unfitAddresses has the address of each ScheduledMachine with the condition HostUnfit, by its key.
-	unfitAddresses sync.Map
-	// departed has the UID of the last Machine that deleteDeadPods has handled, by the same key.
+	// departed has the UID of the last Machine that deleteDeadPods has handled, by the key of its ScheduledMachine.
 	departed sync.Map
 }
 
@@ -139,7 +137,6 @@ func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) 
 	switch err := r.Latest.Get(ctx, request.NamespacedName, sm); {
 	case apierrors.IsNotFound(err):
 		r.forgetFailure(request.NamespacedName)
-		r.unfitAddresses.Delete(request.NamespacedName)
 		r.departed.Delete(request.NamespacedName)
 		return ctrl.Result{}, nil
 	case err != nil:

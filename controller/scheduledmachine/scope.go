@@ -46,8 +46,6 @@ type scope struct {
 	infrastructure *unstructured.Unstructured
 	// providerQueueMoves reports whether a Machine ahead of this one was set up within setUpTimeout.
 	providerQueueMoves bool
-	// addressChanged reports whether the spec has another address than the last attempt to join.
-	addressChanged bool
 	// lacks is the reason of the condition AwaitingNode, or "".
 	lacks string
 	// decision is that of package repair, if decided is true.

@@ -86,11 +86,7 @@ func (s *scope) updateStatus(current row) {
 	if s.fault != nil {
 		current.phase, current.reason, message = v1alpha1.PhaseError, s.faultReason(), s.fault.Error()
 	}
-	status.Phase = current.phase
-	// A definition without nodeRef.kind also drops ready, which would then cost a write per reconcile.
-	if status.NodeRef != nil && status.NodeRef.Kind != "" {
-		status.Ready = status.Phase == v1alpha1.PhaseActive
-	}
+	status.Phase, status.Ready = current.phase, current.phase == v1alpha1.PhaseActive
 	s.setConditions(current, message)
 	status.Message = s.withWakeSuspension(cmp.Or(short(message), s.condition(v1alpha1.ConditionReady).message))
 }

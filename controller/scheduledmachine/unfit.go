@@ -1,8 +1,6 @@
 package scheduledmachine
 
 import (
-	"context"
-
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -12,60 +10,69 @@ import (
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
-// readAddressChange sets addressChanged. The status does not say which host has refused, and there is
-// no Machine while the schedule is closed, so the reconciler also keeps the address in memory.
-func (r *Reconciler) readAddressChange(_ context.Context, s *scope) (wait, error) {
-	if s.machine != nil && !isSetUp(s.machine) {
-		tried := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
-		s.addressChanged = tried != "" && tried != hostprobe.AddressOf(s.sm)
-	}
-	if !meta.IsStatusConditionTrue(s.sm.Status.Conditions, v1alpha1.ConditionHostUnfit) {
-		r.unfitAddresses.Delete(key(s.sm))
-	} else if unfit, _ := r.unfitAddresses.LoadOrStore(key(s.sm), hostprobe.AddressOf(s.sm)); unfit != hostprobe.AddressOf(s.sm) {
-		s.addressChanged = true
-	}
-	return wait{}, nil
-}
-
-// setHostUnfit records a refusal that needs a person. The condition outlasts the Machine and the
-// schedule, because a host may suspend each night before an alert has fired.
+// setHostUnfit records a refusal that needs a person. The record outlasts the Machine and the schedule,
+// because a host may suspend each night before an alert has fired.
 func (s *scope) setHostUnfit() {
 	const kind = v1alpha1.ConditionHostUnfit
-	if stored := meta.FindStatusCondition(s.sm.Status.Conditions, kind); stored != nil {
-		stored.Message = k0smotron.CurrentMessage(stored.Message)
-	}
-	conditions, known := &s.sm.Status.Conditions, s.condition(kind)
+	conditions, known := &s.sm.Status.Conditions, s.knownRefusal()
 	accepted := s.machine != nil && isSetUp(s.machine)
-	switch {
-	case s.takenOut(), accepted, s.addressChanged:
-		if meta.RemoveStatusCondition(conditions, kind) {
+	switch reason, _ := k0smotron.JoinRefusal(s.joinFailure()); {
+	case s.takenOut(), accepted, s.addressChanged(known):
+		if known != nil {
 			meta.RemoveStatusCondition(conditions, v1alpha1.ConditionAwaitingProgress) // the next wait gets its own deadline
 		}
+		known = nil
 	case s.refusesAsUnfit():
-		if known.message != s.waiting.message {
+		if known == nil || known.Reason != string(reason) {
 			meta.RemoveStatusCondition(conditions, kind) // another cause has another time
+			known = s.newRefusal(reason)
 		}
-		s.set(kind, yes(v1alpha1.ReasonHostRefuses, s.waiting.message))
-	case k0smotron.FailedPast(s.joinFailure(), known.message):
-		meta.RemoveStatusCondition(conditions, kind)
+	case known != nil && k0smotron.FailedPast(s.joinFailure(), k0smotron.JoinRefusalReason(known.Reason)):
+		known = nil
 	}
+	if s.sm.Status.Refusal = known; known == nil {
+		meta.RemoveStatusCondition(conditions, kind)
+		return
+	}
+	s.set(kind, yes(v1alpha1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, k0smotron.JoinRefusalReason(known.Reason))))
+}
+
+// knownRefusal returns status.refusal, or makes it from a condition that was stored without it.
+func (s *scope) knownRefusal() *v1alpha1.RefusalStatus {
+	if unfit := s.condition(v1alpha1.ConditionHostUnfit); s.sm.Status.Refusal == nil && unfit.status == metav1.ConditionTrue {
+		return s.newRefusal(status.StoredRefusal(unfit.message))
+	}
+	return s.sm.Status.Refusal
+}
+
+func (s *scope) newRefusal(reason k0smotron.JoinRefusalReason) *v1alpha1.RefusalStatus {
+	return &v1alpha1.RefusalStatus{Reason: string(reason), Address: hostprobe.AddressOf(s.sm), Since: metav1.NewTime(s.since(v1alpha1.ConditionHostUnfit))}
+}
+
+// addressChanged reports whether the spec has another address than the refusal or the present Machine.
+func (s *scope) addressChanged(known *v1alpha1.RefusalStatus) bool {
+	wanted, tried := hostprobe.AddressOf(s.sm), ""
+	if s.machine != nil {
+		tried = s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
+	}
+	return known != nil && known.Address != wanted || tried != "" && tried != wanted
 }
 
 func (s *scope) refusesAsUnfit() bool {
 	return s.waiting.reason == v1alpha1.ReasonHostRefuses && !s.waiting.explained
 }
 
-// showEarlierRefusal repeats the condition HostUnfit in Ready, and reports whether it has done so.
-// Released plugins only report a wait that Ready shows. Another fault keeps its place in Ready.
+// showEarlierRefusal repeats the condition HostUnfit in Ready, which kubectl get shows, and reports
+// whether it has done so. Another fault keeps its place in Ready.
 func (s *scope) showEarlierRefusal() bool {
-	unfit := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionHostUnfit)
 	switch {
-	case unfit == nil, s.refusesAsUnfit(), status.ReadyFault(&s.sm.Status) != nil:
+	case s.sm.Status.Refusal == nil, s.refusesAsUnfit(), status.ReadyFault(&s.sm.Status) != nil:
 		return false
 	case s.unexplainedWait().status == metav1.ConditionFalse && !s.isRoutineWait():
 		return false
 	}
-	s.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonHostRefuses, status.EarlierRefusal(unfit)))
+	since := s.sm.Status.Refusal.Since.UTC().Format("2006-01-02 15:04 MST")
+	s.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonHostRefuses, "Unfit since "+since+": "+s.condition(v1alpha1.ConditionHostUnfit).message))
 	// Ready may have been True earlier in this reconcile. A new time would cause a status write.
 	if was := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionReady); was != nil && was.Status == metav1.ConditionFalse {
 		meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionReady).LastTransitionTime = was.LastTransitionTime

@@ -16,9 +16,6 @@ import (
 // creatingMessage is the message while nothing delays the Machine.
 const creatingMessage = "Creating the Machine"
 
-// queuedMessage is the message of a machine in the join queue.
-const queuedMessage = "Waiting for other hosts to join first (--max-joins)"
-
 // awaitTurn keeps a machine waiting that is in the join queue already. It needs no request and no
 // probe, because hundreds may wait.
 func (r *Reconciler) awaitTurn(_ context.Context, s *scope) (wait, error) {
@@ -33,7 +30,7 @@ func (r *Reconciler) takeTurn(s *scope) wait {
 	if r.Joins.begin(key(s.sm), queueing.PriorityOf(s.sm), s.now) {
 		return wait{}
 	}
-	return wait{message: queuedMessage, explained: true, until: s.after(joinTurnInterval), inJoinQueue: true}
+	return wait{message: "Waiting for other hosts to join first (--max-joins)", explained: true, until: s.after(joinTurnInterval), inJoinQueue: true}
 }
 
 // leaveJoinQueue frees the place of a machine unless a step has kept it. After an API error, a Machine

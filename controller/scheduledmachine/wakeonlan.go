@@ -15,6 +15,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/controller/waking"
 )
 
@@ -70,8 +71,7 @@ func wakeFacts(s *scope) waking.Facts {
 		Answers: s.host.Answers || s.kubeletReports(), Silent: s.host.Waiting != "" && !s.kubeletReports(),
 	}
 	if suspension := s.sm.Status.WakeSuspension(); suspension != "" {
-		wasUnknown := strings.Contains(s.condition(v1alpha1.ConditionWakeSuspended).message, k0smotron.UnknownCauseWords)
-		unfounded := wasUnknown && k0smotron.CauseIsNotKeep(s.joinFailure())
+		unfounded := status.SuspendedBy(&s.sm.Status) == k0smotron.UnknownCause && k0smotron.FailedPast(s.joinFailure(), k0smotron.KeptByOwner)
 		f.Resumed = unfounded || s.sm.Annotations[v1alpha1.ReleaseAnnotation] == suspension
 	}
 	if s.machine != nil {
@@ -119,15 +119,15 @@ func isSameHost(sm, other *v1alpha1.ScheduledMachine) bool {
 }
 
 // wakeRecord reads the record from status.wake and two conditions.
-func wakeRecord(status *v1alpha1.ScheduledMachineStatus) (record waking.Record) {
-	if stored := status.Wake; stored != nil {
+func wakeRecord(from *v1alpha1.ScheduledMachineStatus) (record waking.Record) {
+	if stored := from.Wake; stored != nil {
 		record = waking.Record{Attempts: stored.Attempts, Woken: stored.Woken, Refused: stored.Refused}
 		if stored.NextAt != nil {
 			record.NextAt = stored.NextAt.Time
 		}
 	}
-	record.Failed = meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionWakeFailed)
-	record.Kept = meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionWakeSuspended)
+	record.Failed = meta.IsStatusConditionTrue(from.Conditions, v1alpha1.ConditionWakeFailed)
+	record.Kept = meta.IsStatusConditionTrue(from.Conditions, v1alpha1.ConditionWakeSuspended)
 	record.Refused = record.Refused || record.Kept
 	return record
 }
@@ -137,12 +137,12 @@ func setWakeRecord(s *scope, record waking.Record) {
 	if !record.NextAt.IsZero() {
 		stored.NextAt = new(metav1.NewTime(record.NextAt).Rfc3339Copy())
 	}
-	if s.sm.Status.Wake = nil; stored != (v1alpha1.WakeStatus{}) {
-		s.sm.Status.Wake = &stored
-	}
 	var failure, suspension string
 	if record.Kept {
-		suspension = wakeSuspendedMessage(s)
+		stored.SuspendedBy, suspension = wakeSuspension(s)
+	}
+	if s.sm.Status.Wake = nil; stored != (v1alpha1.WakeStatus{}) {
+		s.sm.Status.Wake = &stored
 	}
 	if record.Failed {
 		failure = wakeFailedMessage(s.sm.Spec.WakeOnLAN)
@@ -151,21 +151,15 @@ func setWakeRecord(s *scope, record waking.Record) {
 	s.setWhileTrue(v1alpha1.ConditionWakeSuspended, record.Kept, v1alpha1.ReasonKeptByOwner, suspension)
 }
 
-// wakeSuspendedMessage names the refusal that suspends the waking. The condition outlasts the Machine,
-// so it keeps its message while there is no such refusal. An unknown cause does not replace the owner's
-// opt-out, because a later refusal could then end the suspension.
-func wakeSuspendedMessage(s *scope) string {
-	earlier := s.condition(v1alpha1.ConditionWakeSuspended).message
+// wakeSuspension returns the refusal that suspends the waking, which outlasts the Machine. An unknown
+// cause does not replace the owner's opt-out, because a later refusal could then end the suspension.
+func wakeSuspension(s *scope) (cause, message string) {
 	resume := fmt.Sprintf("kubectl fivespot return %s -n %s", s.sm.Name, s.sm.Namespace)
-	switch reason, _ := k0smotron.JoinRefusal(s.joinFailure()); reason {
-	case k0smotron.KeptByOwner:
-		return "The host is not woken: it refused to join because /etc/5spot/keep exists. When its owner has deleted that file: " + resume
-	case k0smotron.UnknownCause:
-		return cmp.Or(earlier, "The host is not woken: its join has failed for "+k0smotron.UnknownCauseWords+", which may be its owner's opt-out. "+
-			"On the host, see: sudo journalctl -t 5spot-join. When its owner agrees: "+resume)
-	default:
-		return earlier
+	if reason, _ := k0smotron.JoinRefusal(s.joinFailure()); reason == k0smotron.KeptByOwner || status.SuspendedBy(&s.sm.Status) == k0smotron.KeptByOwner {
+		return string(k0smotron.KeptByOwner), "The host is not woken: it refused to join because /etc/5spot/keep exists. When its owner has deleted that file: " + resume
 	}
+	return string(k0smotron.UnknownCause), "The host is not woken: its join has failed for an unknown cause, which may be its owner's opt-out. " +
+		"On the host, see: sudo journalctl -t 5spot-join. When its owner agrees: " + resume
 }
 
 // withWakeSuspension adds to status.message why a host is left asleep, now or when the schedule opens.

@@ -2,7 +2,7 @@ package status
 
 import (
 	"cmp"
-	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -80,21 +80,15 @@ func (m machine) sharedOutage() *Problem {
 	return problem(outage.Type, "affected by a shared outage: "+outage.Reason, outage)
 }
 
-// stuck applies the deadline to the condition AwaitingProgress. That condition repeats the message of
-// another one. If it does not, a controller up to 1.5.0 has written the status since.
+// stuck applies the deadline to the condition AwaitingProgress, which repeats AgentReady or Ready.
 func (m machine) stuck() *Problem {
-	wait := m.condition(v1alpha1.ConditionAwaitingProgress)
-	repeats := func(kind string) bool {
-		c := m.condition(kind)
-		return wait.Status == metav1.ConditionTrue && c.Status == metav1.ConditionFalse && c.Message == wait.Message
-	}
+	wait, agent := m.condition(v1alpha1.ConditionAwaitingProgress), m.condition(v1alpha1.ConditionAgentReady)
 	switch {
-	case repeats(v1alpha1.ConditionAgentReady):
+	case agent.Status == metav1.ConditionFalse && agent.Reason == wait.Reason && wait.Reason != v1alpha1.ReasonNoNode:
 		if m.lasts(wait, ArmingDelay) && m.lasts(m.condition(v1alpha1.ConditionMachineReady), ArmingDelay) {
 			return m.agentProblem(wait.Reason)
 		}
-	case !repeats(v1alpha1.ConditionReady):
-		return m.stuckWithoutRecord()
+	case wait.Status != metav1.ConditionTrue, m.is(v1alpha1.ConditionReady):
 	case wait.Reason == v1alpha1.ReasonAddressInUse: // a handover between two machines is not recorded
 		return problem(wait.Reason, "another machine uses the host", wait)
 	case m.lasts(wait, ProgressTimeout) && !m.isBeingRepaired():
@@ -109,9 +103,10 @@ func (m machine) isBeingRepaired() bool {
 }
 
 func (m machine) describeWait(wait metav1.Condition) *Problem {
-	switch {
-	case wait.Reason == v1alpha1.ReasonHostUnfit:
-		return problem(wait.Reason, "does not join: "+withoutTimeOfDay(wait.Message), wait)
+	switch unfit := m.condition(v1alpha1.ConditionHostUnfit); {
+	case wait.Reason == v1alpha1.ReasonHostUnfit: // only the date, so that a report groups the hosts of one evening
+		since := cmp.Or(unfit, wait).LastTransitionTime.UTC().Format(time.DateOnly)
+		return problem(wait.Reason, "does not join: Unfit since "+since+": "+cmp.Or(unfit, wait).Message, wait)
 	case m.is(v1alpha1.ConditionShuttingDown):
 		return isNotRemoved(wait)
 	case wait.Reason == v1alpha1.ReasonHostAway:
@@ -120,19 +115,6 @@ func (m machine) describeWait(wait metav1.Condition) *Problem {
 		return problem(wait.Reason, "does not join: "+wait.Message, wait) // this reason has many causes
 	}
 	return takesNoPods(wait)
-}
-
-// stuckWithoutRecord finds the waits that are recognizable in the status of a controller up to 1.5.0.
-func (m machine) stuckWithoutRecord() *Problem {
-	ready, shutdown := m.condition(v1alpha1.ConditionReady), m.condition(v1alpha1.ConditionShuttingDown)
-	blockers := []string{v1alpha1.ReasonInfrastructureStuck, v1alpha1.ReasonClusterGone, v1alpha1.ReasonDeletionHook}
-	switch created := m.status.LastScheduledTime; {
-	case slices.Contains(blockers, shutdown.Reason) && m.lasts(shutdown, ProgressTimeout):
-		return isNotRemoved(shutdown)
-	case ready.Reason == v1alpha1.ReasonWaitingForBootstrap && created != nil && m.now.Sub(created.Time) >= ProgressTimeout:
-		return takesNoPods(ready)
-	}
-	return nil
 }
 
 // stuckEmergency finds an emergency removal that does not end. The condition ShuttingDown is set again

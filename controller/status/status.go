@@ -1,6 +1,5 @@
 // Package status writes the status of ScheduledMachines, and decides from a status whether its machine
-// needs a person. It writes with patches, because an update would drop the fields of a newer
-// CustomResourceDefinition, which this program does not know.
+// needs a person.
 package status
 
 import (
@@ -21,7 +20,7 @@ import (
 // API server. It fails with a conflict if the object has changed since it was read. The conditions
 // of stored do not matter.
 func Patch(ctx context.Context, c client.StatusClient, sm *v1alpha1.ScheduledMachine, stored *v1alpha1.ScheduledMachineStatus) error {
-	derive(&sm.Status, stored)
+	sm.Status.Ready = sm.Status.Phase == v1alpha1.PhaseActive
 	before, errBefore := runtime.DefaultUnstructuredConverter.ToUnstructured(stored)
 	after, errAfter := runtime.DefaultUnstructuredConverter.ToUnstructured(&sm.Status)
 	if err := errors.Join(errBefore, errAfter); err != nil {
@@ -47,20 +46,5 @@ func markRemoved(before, after map[string]any) {
 			fields, _ := was.(map[string]any)
 			markRemoved(fields, is)
 		}
-	}
-}
-
-// derive sets the fields that repeat others for the clients of earlier versions.
-func derive(status, stored *v1alpha1.ScheduledMachineStatus) {
-	status.Ready = status.Phase == v1alpha1.PhaseActive
-	record := status.Reclaim
-	if !record.Complete() || stored.Reclaim.Complete() {
-		return
-	}
-	if record.EventRecordedAt == nil {
-		record.EventRecordedAt = record.MachineGoneAt.DeepCopy()
-	}
-	if record.AnnotationsClearedAt == nil {
-		record.AnnotationsClearedAt = record.NodeDeletedAt.DeepCopy()
 	}
 }

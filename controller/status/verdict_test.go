@@ -41,7 +41,7 @@ func TestNeedsPerson_BeginsAtTheDeadline(t *testing.T) {
 		"AgentReady/False/NotProjected AwaitingProgress/True/NotProjected": {"NotProjected", 2 * time.Minute},
 		"SpotScheduleResolved/False/ProviderNotFound":                      {"ScheduleUnresolved", 5 * time.Minute},
 		"Ready/False/HostRefuses AwaitingProgress/True/HostUnfit":          {"HostUnfit", 10 * time.Minute},
-		"Ready/False/ShuttingDown ShuttingDown/True/InfrastructureStuck":   {"InfrastructureStuck", 10 * time.Minute},
+		"Ready/False/ShuttingDown AwaitingProgress/True/DeletionHook":      {"DeletionHook", 10 * time.Minute},
 		"Ready/False/HostNotClean HostNotClean/True/KubeletRuns":           {"HostNotClean", 10 * time.Minute},
 	} {
 		assert.Empty(t, reasonAfter(statusWith(conditions), want.after-time.Second), conditions)
@@ -67,10 +67,14 @@ func TestNeedsPerson_ReportsAnAddressInUseAtOnce(t *testing.T) {
 	assert.Equal(t, "AddressInUse", reasonAfter(statusWith("Ready/False/NoMachine AwaitingProgress/True/AddressInUse"), 0))
 }
 
-func TestNeedsPerson_IgnoresAWaitFromBeforeADowngrade(t *testing.T) {
-	status := statusWith("Ready/False/HostRefuses AwaitingProgress/True/HostUnfit")
-	status.Conditions[0].Message = "A program of spec.killIfCommands runs on the host"
-	assert.Empty(t, reasonAfter(status, time.Hour))
+func TestNeedsPerson_TellsAWaitForTheAgentByItsReason(t *testing.T) {
+	for conditions, ofAgent := range map[string]bool{
+		"Ready/True/NodeReady AgentReady/False/NotProjected AwaitingProgress/True/NotProjected":       true,
+		"Ready/False/WaitingForNode AgentReady/False/Installing AwaitingProgress/True/WaitingForNode": false,
+		"Ready/False/Pending AgentReady/False/NoNode AwaitingProgress/True/NoNode":                    false,
+	} {
+		assert.Equal(t, ofAgent, cmp.Or(NeedsPerson(statusWith(conditions), start.Add(time.Hour)), &Problem{OfAgent: !ofAgent}).OfAgent, conditions)
+	}
 }
 
 func TestNeedsPerson_NoticesAMissedEndOfTheSchedule(t *testing.T) {

@@ -322,7 +322,7 @@ spec:
                 description: |-
                   killIfCommands lists the programs that reclaim the machine. When one starts on the host, the pods
                   are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
-                  name or any part of the arguments. A plain entry with a space or a slash is only searched for in
+                  name or any part of the arguments. A plain entry with a slash is only searched for in
                   the arguments. An entry of the form comm:NAME, such as comm:code or comm:Web Content, matches the
                   command name only. If the list is empty, no agent is installed and reclaim requests are ignored.
                 items:
@@ -936,6 +936,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              hostMayWrite:
+                description: |-
+                  hostMayWrite is true while the condition HostAway is present for a host that may still write to
+                  the volumes of its Node. Such a host is not abandoned automatically.
+                type: boolean
               inSchedule:
                 description: inSchedule is true while the schedule is open, even if
                   the machine is disabled.
@@ -1221,6 +1226,27 @@ spec:
                 - observedAt
                 - requestedAt
                 type: object
+              refusal:
+                description: refusal is the cause of the condition HostUnfit, while
+                  that is present.
+                properties:
+                  address:
+                    description: address is the SSH address and port of that host.
+                      It is empty for a host from a pool.
+                    type: string
+                  reason:
+                    description: reason names the check of the host that has failed,
+                      for example DiskFull.
+                    type: string
+                  since:
+                    description: since is when the host first refused for this reason.
+                    format: date-time
+                    type: string
+                required:
+                - address
+                - reason
+                - since
+                type: object
               replacement:
                 description: replacement is the record of broken Machines, while the
                   condition Replacement is present.
@@ -1396,6 +1422,10 @@ spec:
                       refused is true while waking is paused because the host refused to join. The pause ends at
                       nextAt. If nextAt is unset, the pause ends at the next join, or with `kubectl fivespot return`.
                     type: boolean
+                  suspendedBy:
+                    description: 'suspendedBy is the cause of the condition WakeSuspended:
+                      KeptByOwner or UnknownCause.'
+                    type: string
                   woken:
                     description: |-
                       woken counts how often the host has been woken successfully. Each success doubles the delay
@@ -1714,7 +1744,7 @@ spec:
                 description: |-
                   killIfCommands lists the programs that reclaim the machine. When one starts on the host, the pods
                   are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
-                  name or any part of the arguments. A plain entry with a space or a slash is only searched for in
+                  name or any part of the arguments. A plain entry with a slash is only searched for in
                   the arguments. An entry of the form comm:NAME, such as comm:code or comm:Web Content, matches the
                   command name only. If the list is empty, no agent is installed and reclaim requests are ignored.
                 items:
@@ -2328,6 +2358,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              hostMayWrite:
+                description: |-
+                  hostMayWrite is true while the condition HostAway is present for a host that may still write to
+                  the volumes of its Node. Such a host is not abandoned automatically.
+                type: boolean
               inSchedule:
                 description: inSchedule is true while the schedule is open, even if
                   the machine is disabled.
@@ -2613,6 +2648,27 @@ spec:
                 - observedAt
                 - requestedAt
                 type: object
+              refusal:
+                description: refusal is the cause of the condition HostUnfit, while
+                  that is present.
+                properties:
+                  address:
+                    description: address is the SSH address and port of that host.
+                      It is empty for a host from a pool.
+                    type: string
+                  reason:
+                    description: reason names the check of the host that has failed,
+                      for example DiskFull.
+                    type: string
+                  since:
+                    description: since is when the host first refused for this reason.
+                    format: date-time
+                    type: string
+                required:
+                - address
+                - reason
+                - since
+                type: object
               replacement:
                 description: replacement is the record of broken Machines, while the
                   condition Replacement is present.
@@ -2788,6 +2844,10 @@ spec:
                       refused is true while waking is paused because the host refused to join. The pause ends at
                       nextAt. If nextAt is unset, the pause ends at the next join, or with `kubectl fivespot return`.
                     type: boolean
+                  suspendedBy:
+                    description: 'suspendedBy is the cause of the condition WakeSuspended:
+                      KeptByOwner or UnknownCause.'
+                    type: string
                   woken:
                     description: |-
                       woken counts how often the host has been woken successfully. Each success doubles the delay

@@ -74,7 +74,7 @@ func testThisVersion(t *testing.T) {
 	await(t, sm, "Using the last known state: active", "phase:Active")
 	patch(t, sm, "spec: {afterReclaim: DisableSchedule}")
 	require.NoError(t, annotate(t, shared, "priced", "priced", request[0]))
-	await(t, sm, "phase:Disabled", "spec.enabled is false", "reason:ProviderCRDNotInstalled", "podsDeleted:3", "eventRecordedAt", "later:in-status")
+	await(t, sm, "phase:Disabled", "spec.enabled is false", "reason:ProviderCRDNotInstalled", "podsDeleted:3", "machineGoneAt", "later:in-status")
 
 	t.Log("kubectl with both versions")
 	require.Equal(t, "7 1m 9h\n7 1m 9h", sh(t, `

@@ -171,9 +171,6 @@ func TestRelease_EnablesWhatTheControllerDisabled(t *testing.T) {
 		d.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
 		d.Close(sim.Program)
 		require.Equal(t, tt.field, d.SM().Spec.DisabledBy())
-		record := d.SM().Status.Reclaim
-		require.Equal(t, d.SM().Generation, record.ScheduleDisabledGeneration)
-		require.True(t, record.EventRecordedAt != nil && record.AnnotationsClearedAt != nil, "the deprecated fields are set")
 
 		d.Edit(tt.release)
 		d.AwaitLent(10 * time.Minute)

@@ -10,12 +10,19 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/test/sim"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
 func (d hostFixture) isUnfit() bool { return blocked(d.Host) == v1alpha1.ReasonHostUnfit }
+
+// awaitRefusal waits until Ready shows a refusal.
+func (d hostFixture) awaitRefusal(reason k0smotron.JoinRefusalReason) {
+	d.t.Helper()
+	d.awaitCondition("Ready=False/HostRefuses", reason.Message())
+}
 
 // sleepUnfit has the host refuse, and suspend before it is reported.
 func (d hostFixture) sleepUnfit() {
@@ -51,7 +58,7 @@ func TestUnfitHost_StaysReportedByDayAndNight(t *testing.T) {
 		d.w.Always("it is reported", 14*time.Hour, d.isUnfit)
 
 		require.Equal(t, v1alpha1.PhaseInactive, d.SM().Status.Phase)
-		require.Contains(t, fmt.Sprint(check.Machine(d.SM(), time.Now())), refusedAt.Format(time.DateOnly)+": The host's disk")
+		require.Contains(t, fmt.Sprint(check.Machine(d.SM(), time.Now())), refusedAt.Format(time.DateOnly)+": "+k0smotron.DiskFull.Message())
 		require.Contains(t, status.NeedsPerson(&d.SM().Status, time.Now()).Message, refusedAt.Format("2006-01-02 15:04 MST"))
 		d.w.Always("it is reported", 12*time.Hour, d.isUnfit)
 		require.Greater(t, d.Machine().GetCreationTimestamp().Sub(refusedAt), 23*time.Hour, "it is tried again")
@@ -70,7 +77,7 @@ func TestUnfitHost_StaysReportedWithoutProofOfARepair(t *testing.T) {
 		d.sleepUnfit()
 		change(d)
 		d.w.Always("it is reported", 30*time.Minute, d.isUnfit)
-		require.Contains(t, fmt.Sprint(check.Machine(d.SM(), time.Now())), "disk is too full")
+		require.Contains(t, fmt.Sprint(check.Machine(d.SM(), time.Now())), k0smotron.DiskFull.Message())
 	})
 }
 
@@ -128,6 +135,12 @@ func TestUnfitHost_IsForgottenWhenTheAddressChanges(t *testing.T) {
 			d.w.Pass(time.Minute)
 			d.spec(specOtherHost)
 		},
+		"the controller is down by day": func(d hostFixture) {
+			d.closeSchedule()
+			d.w.StopController()
+			d.spec(specOtherHost)
+			d.w.StartController(sim.Flags{})
+		},
 		"the controller is down": func(d hostFixture) {
 			d.w.StopController()
 			d.spec(specOtherHost)
@@ -153,7 +166,7 @@ func TestUnfitHost_IsReportedAtItsNewAddress(t *testing.T) {
 		d.w.Pass(15 * time.Minute)
 		d.other("ws-9").Sleep()
 		d.w.Always("it is reported", time.Hour, d.isUnfit)
-		d.awaitCondition("HostUnfit=True/HostRefuses", "kubelet's port")
+		d.awaitCondition("HostUnfit=True/HostRefuses", k0smotron.PortInUse.Message())
 	})
 }
 
@@ -192,6 +205,6 @@ func TestUnfitHost_HidesNoOtherFault(t *testing.T) {
 		d.PowerOn()
 		d.w.Pass(13 * time.Minute)
 		require.Equal(t, reason, blocked(d.Host))
-		d.awaitCondition("HostUnfit=True/HostRefuses", "disk")
+		d.awaitCondition("HostUnfit=True/HostRefuses", k0smotron.DiskFull.Message())
 	})
 }

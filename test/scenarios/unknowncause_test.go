@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -8,12 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/test/sim"
-	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
+
+// suspendedBy returns status.wake.suspendedBy.
+func (d hostFixture) suspendedBy() k0smotron.JoinRefusalReason {
+	return k0smotron.JoinRefusalReason(cmp.Or(d.SM().Status.Wake, &v1alpha1.WakeStatus{}).SuspendedBy)
+}
 
 func TestRefusal_KeepsItsMachineAndEndsSoonAfterItsCause(t *testing.T) {
 	for name, status := range map[string]int{
@@ -33,13 +38,13 @@ func TestRefusal_KeepsItsMachineAndEndsSoonAfterItsCause(t *testing.T) {
 }
 
 func TestRefusal_HostThatItsOwnerKeepsIsNotWoken(t *testing.T) {
-	for cause, o := range map[string]sim.Options{reclaim.KeepPath: {}, "an unknown cause": {NoFailureMessage: true}} {
+	for cause, o := range map[k0smotron.JoinRefusalReason]sim.Options{k0smotron.KeptByOwner: {}, k0smotron.UnknownCause: {NoFailureMessage: true}} {
 		withOptions(t, o, func(t *testing.T, d hostFixture) {
 			d.Break(sim.KeepFile)
 			d.SuspendAfter = 20 * time.Minute
 			d.Lock()
 			d.w.Add(d.Name, sim.WakeOnLAN)
-			d.awaitCondition("Ready=False/HostRefuses", cause)
+			d.awaitRefusal(cause)
 			d.w.Pass(12 * time.Hour)
 			require.Empty(t, d.Packets())
 
@@ -47,8 +52,8 @@ func TestRefusal_HostThatItsOwnerKeepsIsNotWoken(t *testing.T) {
 			d.spec(specClosed)
 			d.awaitMachineGone()
 			d.w.Pass(time.Minute)
-			d.awaitCondition("WakeSuspended=True/KeptByOwner", cause)
-			require.Equal(t, cause, check.WakeSuspensionCause(d.SM()))
+			d.awaitCondition("WakeSuspended=True/KeptByOwner", "")
+			require.Equal(t, cause, d.suspendedBy())
 		})
 	}
 }
@@ -56,8 +61,8 @@ func TestRefusal_HostThatItsOwnerKeepsIsNotWoken(t *testing.T) {
 func TestUnknownCause_StatusSaysWhereToLook(t *testing.T) {
 	withOptions(t, sim.Options{NoFailureMessage: true}, func(t *testing.T, d hostFixture) {
 		d.Break(sim.NoLogin)
-		d.add("").awaitCondition("Ready=False/HostRefuses", "unknown cause")
-		require.Regexp(t, "journalctl -t 5spot-join.*log of k0smotron", d.SM().Status.Message)
+		d.add("").awaitRefusal(k0smotron.UnknownCause)
+		require.Equal(t, k0smotron.UnknownCause.Message(), d.SM().Status.Message)
 	})
 }
 
@@ -83,8 +88,8 @@ func TestUnknownCause_IsNotAssumedBetweenTheTwoWritesOfAFailure(t *testing.T) {
 			return d.Condition(v1alpha1.ConditionWakeSuspended).Status == ""
 		})
 		require.NotZero(t, readsBetween)
-		require.NotContains(t, fmt.Sprint(d.Events()), "unknown cause")
-		d.awaitCondition("Ready=False/HostRefuses", "killIfCommands")
+		require.NotContains(t, fmt.Sprint(d.Events()), k0smotron.UnknownCause.Message())
+		d.awaitRefusal(k0smotron.ProgramRuns)
 	})
 }
 
@@ -94,7 +99,7 @@ func (d hostFixture) loseFailureMessage() {
 	d.setRemoteStatus(`"deprecated":null,"conditions":[{"type":"BootstrapExecSucceeded","status":"False","reason":"InternalError",` +
 		`"message":"See the log","lastTransitionTime":"` + time.Now().Add(-time.Minute).UTC().Format(time.RFC3339) + `"}]`)
 	d.annotate(d.SM(), "example.org/reconcile", `"now"`)
-	d.awaitCondition("Ready=False/HostRefuses", "unknown cause")
+	d.awaitRefusal(k0smotron.UnknownCause)
 	d.awaitCondition("WakeSuspended=True/KeptByOwner", "")
 }
 
@@ -102,15 +107,15 @@ func TestUnknownCause_SuspendsWakingUntilAnotherCauseThanKeepIsKnown(t *testing.
 	for name, tt := range map[string]struct {
 		status      int
 		staysOn     time.Duration
-		suspendedBy string
+		suspendedBy k0smotron.JoinRefusalReason
 	}{
 		"a listed program":         {hostscripts.StatusProgramRuns, 5 * time.Minute, ""},
 		"a failed command":         {1, 5 * time.Minute, ""},
-		"keep":                     {hostscripts.StatusKept, 5 * time.Minute, reclaim.KeepPath},
-		"a missing program":        {hostscripts.StatusToolMissing, 5 * time.Minute, "an unknown cause"},
-		"a failed reset":           {hostscripts.StatusResetFailed, 5 * time.Minute, "an unknown cause"},
-		"a check that was killed":  {143, 5 * time.Minute, "an unknown cause"},
-		"the host stops answering": {hostscripts.StatusKept, 0, "an unknown cause"},
+		"keep":                     {hostscripts.StatusKept, 5 * time.Minute, k0smotron.KeptByOwner},
+		"a missing program":        {hostscripts.StatusToolMissing, 5 * time.Minute, k0smotron.UnknownCause},
+		"a failed reset":           {hostscripts.StatusResetFailed, 5 * time.Minute, k0smotron.UnknownCause},
+		"a check that was killed":  {143, 5 * time.Minute, k0smotron.UnknownCause},
+		"the host stops answering": {hostscripts.StatusKept, 0, k0smotron.UnknownCause},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withDesk(t, func(t *testing.T, d hostFixture) {
@@ -120,7 +125,7 @@ func TestUnknownCause_SuspendsWakingUntilAnotherCauseThanKeepIsKnown(t *testing.
 				d.w.Pass(tt.staysOn)
 				d.PowerOff()
 				d.w.Pass(20 * time.Minute)
-				require.Equal(t, tt.suspendedBy, check.WakeSuspensionCause(d.SM()))
+				require.Equal(t, tt.suspendedBy, d.suspendedBy())
 				require.Equal(t, tt.suspendedBy == "", len(d.Packets()) > 0)
 			})
 		})
@@ -148,7 +153,7 @@ func TestUnknownCause_DoesNotEndASuspensionForKeep(t *testing.T) {
 		d.loseFailureMessage()
 		d.Refusal = hostscripts.StatusProgramRuns
 		d.w.Pass(10 * time.Minute)
-		d.awaitCondition("Ready=False/HostRefuses", "killIfCommands")
-		require.Equal(t, reclaim.KeepPath, check.WakeSuspensionCause(d.SM()))
+		d.awaitRefusal(k0smotron.ProgramRuns)
+		require.Equal(t, k0smotron.KeptByOwner, d.suspendedBy())
 	})
 }

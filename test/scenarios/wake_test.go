@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,7 +12,6 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/test/sim"
-	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
 // openAtNight is a schedule that opens when the world begins.
@@ -156,7 +156,8 @@ func TestWake_ReturnResumesWakingOnce(t *testing.T) {
 		d.awaitCondition("WakeSuspended=True/KeptByOwner", "")
 		d.PowerOff()
 		d.w.Pass(10 * time.Minute)
-		require.Regexp(t, "^The host is not woken.*"+check.WakeSuspensionCause(d.SM())+".*fivespot return", d.SM().Status.Message)
+		suspension := d.Condition(v1alpha1.ConditionWakeSuspended).Message
+		require.Equal(t, suspension, d.SM().Status.Message)
 
 		resume()
 		d.w.Await("the host is woken", 12*time.Minute, d.On)
@@ -168,7 +169,7 @@ func TestWake_ReturnResumesWakingOnce(t *testing.T) {
 		d.PowerOn() // in the morning
 		d.Repair(sim.KeepFile)
 		d.AwaitPhase(v1alpha1.PhaseInactive, 5*time.Minute)
-		require.Regexp(t, "^Out of schedule.*not woken", d.SM().Status.Message)
+		require.Regexp(t, "^Out of schedule.*"+regexp.QuoteMeta(suspension), d.SM().Status.Message)
 		resume()
 		d.awaitCondition("WakeSuspended=/", "")
 		d.PowerOff()

@@ -18,6 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/test/framework/stored"
 )
 
@@ -125,7 +126,9 @@ func TestRefusals_AreRecognized(t *testing.T) {
 		for _, refusal := range refusals {
 			reason, _ := k0smotron.JoinRefusal(refusal.Failure)
 			require.EqualValues(t, refusal.Reason, reason)
-			require.Equal(t, reason.Message(), k0smotron.CurrentMessage(refusal.Message))
+			if reason.NeedsPerson() {
+				require.Equal(t, reason, status.StoredRefusal(refusal.Message))
+			}
 		}
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
@@ -143,21 +144,16 @@ func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 
 // WakeSuspensionCause returns what has caused the condition WakeSuspended, or "" without that condition.
 func WakeSuspensionCause(sm *v1alpha1.ScheduledMachine) string {
-	switch c := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionWakeSuspended); {
-	case c == nil || c.Status != metav1.ConditionTrue:
-		return ""
-	case strings.Contains(c.Message, k0smotron.UnknownCauseWords):
-		return k0smotron.UnknownCauseWords
-	}
-	return reclaim.KeepPath
+	causes := map[k0smotron.JoinRefusalReason]string{k0smotron.KeptByOwner: reclaim.KeepPath, k0smotron.UnknownCause: "an unknown cause"}
+	return causes[status.SuspendedBy(&sm.Status)]
 }
 
 func waking(sm *machine) []Finding {
-	switch WakeSuspensionCause(sm) {
-	case k0smotron.UnknownCauseWords:
+	switch cause := status.SuspendedBy(&sm.Status); {
+	case cause == k0smotron.UnknownCause:
 		return warning("Wake-on-LAN is suspended: the join has failed for an unknown cause, which may be the owner's opt-out",
 			explained(v1alpha1.ConditionWakeSuspended))
-	case reclaim.KeepPath:
+	case cause == k0smotron.KeptByOwner:
 		return warning("Wake-on-LAN is suspended: the host refused to join because "+reclaim.KeepPath+" exists",
 			"when its owner has deleted that file: kubectl fivespot return NAME"+inNamespace)
 	}

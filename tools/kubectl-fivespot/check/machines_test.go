@@ -38,13 +38,19 @@ func TestProgress_IsAnErrorOnlyIfAnAdministratorHasToAct(t *testing.T) {
 
 func TestWaking_NamesTheFileThatEndedIt(t *testing.T) {
 	sm := fromYAML[machine](t, "status: {conditions: [{type: WakeSuspended, status: 'True'}, {type: HostAway, status: 'True'}]}")
-	require.Regexp(t, "warning Wake-on-LAN is suspended.*/etc/5spot/keep.*kubectl fivespot return", fmt.Sprint(waking(&sm)))
+	require.Regexp(t, "warning .*/etc/5spot/keep.*kubectl fivespot return", fmt.Sprint(waking(&sm)))
 	require.Empty(t, (&Checker{}).host(t.Context(), &sm), "switching the host on is not the next step")
 }
 
 func TestWaking_DoesNotBlameTheFileForAnUnknownCause(t *testing.T) {
-	sm := fromYAML[machine](t, "status: {conditions: [{type: WakeSuspended, status: 'True', message: its join has failed for an unknown cause}]}")
-	require.Regexp(t, "warning Wake-on-LAN is suspended.*unknown cause.*#wakesuspended", fmt.Sprint(waking(&sm)))
+	for _, status := range []string{
+		"wake: {suspendedBy: UnknownCause}, conditions: [{type: WakeSuspended, status: 'True'}]",
+		"conditions: [{type: WakeSuspended, status: 'True', message: its join has failed for an unknown cause}]",
+	} {
+		sm := fromYAML[machine](t, "status: {"+status+"}")
+		require.Regexp(t, "warning.*#wakesuspended", fmt.Sprint(waking(&sm)))
+		require.NotContains(t, fmt.Sprint(waking(&sm)), "/etc/5spot/keep")
+	}
 }
 
 func TestAgent_IsAnErrorBetweenTwoMachines(t *testing.T) {
