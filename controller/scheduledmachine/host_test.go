@@ -16,6 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // join simulates the providers and the kubelet: the Machine gets a Ready Node.
@@ -258,15 +259,15 @@ func (d *fixture) remoteMachine() *unstructured.Unstructured {
 }
 
 func TestJoin_RefusalIsReportedAndRetried(t *testing.T) {
-	for status, says := range map[int]string{75: "killIfCommands runs on the host", 76: "has created /etc/5spot/keep", 77: "journalctl -t 5spot-join"} {
-		t.Run(says, func(t *testing.T) {
+	for status, reason := range map[int]k0smotron.JoinRefusalReason{75: k0smotron.ProgramRuns, 76: k0smotron.KeptByOwner, 77: k0smotron.HostUnchecked} {
+		t.Run(string(reason), func(t *testing.T) {
 			d := newFixture(t)
 			d.reconcile()
 			d.refuse(status)
 			d.reconcile()
 			ready := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionReady)
 			require.Equal(t, v1alpha1.ReasonHostRefuses, ready.Reason)
-			require.Contains(t, ready.Message, says)
+			require.Equal(t, reason.Message(), ready.Message)
 			first := d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation]
 			require.NotEmpty(t, first)
 			d.now = d.now.Add(time.Minute)

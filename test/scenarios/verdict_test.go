@@ -13,6 +13,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/test/sim"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
@@ -58,11 +59,11 @@ func TestVerdict_LastingFaultHasAnErrorAndAnAlertWithin30Minutes(t *testing.T) {
 		begin       func(hostFixture)
 	}
 	each(t, map[string]fault{
-		"full disk":          {stuck, "disk is too full", refuses(hostscripts.StatusDiskFull)},
-		"firewall":           {stuck, "the host's firewall", refuses(hostscripts.StatusFirewallAtRisk)},
-		"port in use":        {stuck, "kubelet's port", refuses(hostscripts.StatusPortInUse)},
+		"full disk":          {stuck, k0smotron.DiskFull.Message(), refuses(hostscripts.StatusDiskFull)},
+		"firewall":           {stuck, k0smotron.FirewallAtRisk.Message(), refuses(hostscripts.StatusFirewallAtRisk)},
+		"port in use":        {stuck, k0smotron.PortInUse.Message(), refuses(hostscripts.StatusPortInUse)},
 		"check fails":        {stuck, "hostunfit", refuses(hostscripts.StatusUnchecked)},
-		"no sudo":            {stuck, "useSudo", joinsWith(sim.NoSudo)},
+		"no sudo":            {stuck, k0smotron.HostNotWritable.Message(), joinsWith(sim.NoSudo)},
 		"revoked key":        {replaced, "no Ready Node", joinsWith(sim.NoLogin)},
 		"no registration":    {replaced, "no Ready Node", joinsWith(sim.NoRegistration)},
 		"Node is not Ready":  {replaced, "no Ready Node", func(d hostFixture) { d.lend("").Break(sim.NotReady) }},
@@ -183,7 +184,7 @@ func TestVerdict_EndsWhenTheHostIsRepaired(t *testing.T) {
 		d.w.StartController(sim.Flags{})
 		d.w.Pass(3 * time.Minute)
 		require.Equal(t, v1alpha1.ReasonHostUnfit, blocked(d.Host), "a restart does not move the deadline")
-		d.awaitCondition("Ready=False/HostRefuses", "disk")
+		d.awaitRefusal(k0smotron.DiskFull)
 		d.Refusal = 0
 		d.AwaitLent(5 * time.Minute)
 		d.monitor().staysQuiet(time.Minute)
@@ -233,6 +234,24 @@ func TestJoinQueue_FailedStatusUpdateIsRepeated(t *testing.T) {
 		d.spec(specOpen)
 		d.w.Pass(3 * time.Second)
 		stop()
-		d.awaitCondition("Ready=False/Pending", "--max-joins")
+		d.awaitCondition("Ready=False/Pending", "")
+		require.Nil(t, d.Machine())
+	})
+}
+
+func TestJoinQueue_FailedStatusUpdateDoesNotLeaveTheHostAway(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.PowerOff()
+		d.add("").awaitCondition("HostAway=True/HostAway", "")
+		for _, name := range "abcdef" {
+			d.w.Add(string(name)).SetUpTime = 4 * time.Minute
+		}
+		d.w.Pass(5 * time.Second)
+		stop := failWith(d.w, "patch ScheduledMachine/status", 0, webhookDown)
+		d.PowerOn()
+		d.w.Pass(90 * time.Second)
+		stop()
+		d.awaitCondition("HostAway=/", "")
+		require.Nil(t, d.Machine())
 	})
 }

@@ -64,7 +64,7 @@ func TestWake_HostThatStaysOffGetsFewerPacketsAndACondition(t *testing.T) {
 		require.Equal(t, []int{0, 2, 6, 14, 30, 62}, minutes)
 
 		w.Pass(10 * time.Hour)
-		require.Contains(t, h.Condition(v1alpha1.ConditionWakeFailed).Message, "firmware", "in the morning")
+		require.Contains(t, h.Condition(v1alpha1.ConditionWakeFailed).Message, h.SM().Spec.WakeOnLAN.MACAddress, "in the morning")
 		require.Less(t, slices.MaxFunc(h.Packets(), time.Time.Compare).Sub(sim.Monday()), 12*time.Hour)
 		h.Repair(sim.NoWakeOnLAN)
 		h.AwaitLent(11 * time.Hour)

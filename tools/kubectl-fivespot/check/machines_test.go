@@ -17,19 +17,23 @@ func TestProgress_IsAnErrorOnlyIfAnAdministratorHasToAct(t *testing.T) {
 	notReady := func(reason string) string {
 		return `conditions: [{type: Ready, status: 'False', reason: ` + reason + `, message: "failed calling\n\ewebhook"}]`
 	}
+	waitsSince := func(at string) string {
+		return `conditions: [{type: Ready, status: 'False', reason: WaitingForBootstrap},
+			{type: AwaitingProgress, status: 'True', reason: WaitingForBootstrap, lastTransitionTime: '2026-04-20T` + at + `:00Z'}]`
+	}
 	const closed = "phase: Inactive, conditions: [{type: Ready, status: 'True'}], nextActivation: "
 	for status, want := range map[string]string{
-		notReady("APIError"):     "error failed calling webhook kubectl",
-		notReady("DiskPressure"): "error takes no pods: DiskPressure",
-		notReady("WaitingForBootstrap") + ", lastScheduledTime: '2026-04-20T19:00:00Z'": "error takes no pods: WaitingForBootstrap",
-		notReady("WaitingForBootstrap") + ", lastScheduledTime: '2026-04-20T19:59:00Z'": "warning not ready",
-		notReady("Refused") + ", phase: Error":                                          "error phase Error: Refused",
-		notReady("Pending"):                                                             "warning not ready",
-		notReady("HostRefuses"):                                                         "warning not ready",
-		notReady("NodeNotReady"):                                                        "warning not ready",
-		notReady("NodeCordoned"):                                                        "warning not ready",
-		closed + "'2026-04-20T19:00:00Z'":                                               "error its schedule has opened",
-		closed + "'2026-04-20T19:59:00Z'":                                               "ok ready",
+		notReady("APIError"):                   "error failed calling webhook kubectl",
+		notReady("DiskPressure"):               "error takes no pods: DiskPressure",
+		waitsSince("19:00"):                    "error takes no pods: WaitingForBootstrap",
+		waitsSince("19:59"):                    "warning not ready",
+		notReady("Refused") + ", phase: Error": "error phase Error: Refused",
+		notReady("Pending"):                    "warning not ready",
+		notReady("HostRefuses"):                "warning not ready",
+		notReady("NodeNotReady"):               "warning not ready",
+		notReady("NodeCordoned"):               "warning not ready",
+		closed + "'2026-04-20T19:00:00Z'":      "error its schedule has opened",
+		closed + "'2026-04-20T19:59:00Z'":      "ok ready",
 	} {
 		sm := fromYAML[machine](t, "status: {"+status+"}")
 		require.Contains(t, fmt.Sprint(c.progress(&sm)), want, status)
