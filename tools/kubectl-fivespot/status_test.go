@@ -52,7 +52,7 @@ func TestStatus_ListsMachinesThatNeedAPerson(t *testing.T) {
 	}
 	api := newAPI(
 		machine("ws-1", has(v1alpha1.ConditionReclaimWaiting, v1alpha1.ReasonReclaimWaiting, "its owner still waits")),
-		machine("ws-2", has(v1alpha1.ConditionShuttingDown, v1alpha1.ReasonInfrastructureStuck, "a finalizer stays")),
+		machine("ws-2", has(v1alpha1.ConditionAwaitingProgress, v1alpha1.ReasonInfrastructureStuck, "a finalizer stays")),
 		machine("ws-3", has(v1alpha1.ConditionShuttingDown, v1alpha1.ReasonHostAway, "the host is off")),
 	)
 	require.Equal(t, []note{
