@@ -55,7 +55,8 @@ func (s *scope) addressChanged(known *v1alpha1.RefusalStatus) bool {
 	if s.machine != nil {
 		tried = s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
 	}
-	return known != nil && known.Address != wanted || tried != "" && tried != wanted
+	refusedElsewhere, triedElsewhere := known != nil && known.Address != wanted, tried != "" && tried != wanted
+	return refusedElsewhere || triedElsewhere
 }
 
 func (s *scope) refusesAsUnfit() bool {
