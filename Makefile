@@ -52,7 +52,7 @@ build-plugin: PROGRAM := kubectl-fivespot
 build-plugin: SOURCE := tools/kubectl-fivespot
 .PHONY: build-agent build-controller build-plugin
 build-agent build-controller build-plugin: build-%:
-	$(go_build) -o '$(BIN)'/$(PROGRAM) ./$(or $(SOURCE),$*)
+	$(go_build) -o '$(BIN)'/$(PROGRAM) ./$(or $(SOURCE),cmd/$(PROGRAM))
 
 # The registry in the names of the images.
 REGISTRY ?= localhost

@@ -1,5 +1,5 @@
-// The command 5spot-controller is ./controller for `go install`, which names a program after its
-// directory.
+// The command 5spot-controller runs on the management cluster. It lends workstations to child
+// clusters on a schedule, and removes one at once when its owner needs it.
 package main
 
 import (

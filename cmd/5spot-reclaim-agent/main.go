@@ -1,5 +1,4 @@
-// The command 5spot-reclaim-agent is ./agent for `go install`, which names a program after its
-// directory.
+// The command 5spot-reclaim-agent runs under systemd on a workstation that is lent to a cluster.
 package main
 
 import (

@@ -47,7 +47,7 @@ func buildRelease(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	controller := filepath.Join(dir, "5spot-controller-v0.0.0-linux-"+runtime.GOARCH)
-	require.NoError(t, controlplane.Build(t.Context(), controller, "./controller"))
+	require.NoError(t, controlplane.Build(t.Context(), controller, "./cmd/5spot-controller"))
 	for role, program := range map[string]string{"management": controller, "child": buildAgent(t)} {
 		name := "localhost/" + filepath.Base(program)
 		image, digest := buildImage(t, program, name+":v0.0.0")

@@ -18,8 +18,8 @@ import (
 func TestCommands_EndOnASignalWhileTheyReadAPipe(t *testing.T) {
 	t.Parallel()
 	for source, commands := range map[string][]string{
-		"./agent":                  {"check --config", "explain 1 --config"},
-		"./tools/kubectl-fivespot": {"status --kubeconfig", "lend --dry-run=client --from"},
+		"./cmd/5spot-reclaim-agent": {"check --config", "explain 1 --config"},
+		"./tools/kubectl-fivespot":  {"status --kubeconfig", "lend --dry-run=client --from"},
 	} {
 		program := filepath.Join(t.TempDir(), "program")
 		require.NoError(t, controlplane.Build(t.Context(), program, source))

@@ -46,7 +46,7 @@ func start(parent report.Bench, program string, hosts *stubk0smotron.Options) be
 	b.OK(env.Admin.Create(b.Ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "5spot-system"}}))
 	if program == "" {
 		program = env.Management.File("5spot-controller")
-		b.OK(controlplane.Build(b.Ctx, program, "./controller"))
+		b.OK(controlplane.Build(b.Ctx, program, "./cmd/5spot-controller"))
 	}
 	b.controller, err = process.Start(exec.Command(program, "--kubeconfig="+env.Management.KubeconfigFile(), "--health-address=0", "--metrics-address="+b.metrics,
 		"--probe-hosts=false", "--max-joins=0")) // the hosts are simulated

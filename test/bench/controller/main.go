@@ -34,7 +34,7 @@ func main() {
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard()) // requests that are cancelled at the end of a section
 	flags := flag.NewFlagSet("controller", flag.ExitOnError)
-	program := flags.String("controller", "", "the program to measure; default: built from ./controller")
+	program := flags.String("controller", "", "the program to measure; default: built from ./cmd/5spot-controller")
 	machines := flags.Int("machines", 1000, "ScheduledMachines of the fleet, which all parts but exec use; at least 30 are created")
 	profiles := flags.String("profiles", "", "directory for CPU profiles of the management API server during each round of the burst")
 	informers := flags.String("informers", "", "run the peer at rest with this kubeconfig; the arguments are those of the child clusters")

@@ -17,7 +17,7 @@ import (
 // BuildAgent builds a static binary of the agent in dir, and returns its path.
 func BuildAgent(ctx context.Context, dir string) (string, error) {
 	path := filepath.Join(dir, "5spot-reclaim-agent")
-	return path, controlplane.Build(ctx, path, "./agent")
+	return path, controlplane.Build(ctx, path, "./cmd/5spot-reclaim-agent")
 }
 
 // Agent is a running agent.

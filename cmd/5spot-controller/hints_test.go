@@ -37,7 +37,7 @@ func TestSuggestedCommands_AreComplete(t *testing.T) {
 // sourceLines returns the lines of the controller's packages and scripts, without tests and comments.
 func sourceLines(t *testing.T) (lines []string) {
 	t.Helper()
-	paths, err := filepath.Glob("*/*.*")
+	paths, err := filepath.Glob("../../controller/*/*.*")
 	require.NoError(t, err)
 	comment := regexp.MustCompile(`^\s*(//|#)`)
 	for _, path := range paths {
