@@ -30,10 +30,10 @@ func TestCleanup_CompletesBeforeSlowClusterIsDisconnected(t *testing.T) {
 		}
 
 		require.NoError(t, f.management.Delete(t.Context(), sm))
-		machine, err := capi.GetMachine(t.Context(), f.management, f.Version, client.ObjectKeyFromObject(sm))
+		machine, err := capi.GetMachine(t.Context(), f.management, client.ObjectKeyFromObject(sm))
 		require.NoError(t, err)
-		require.NoError(t, capi.DeleteMachine(t.Context(), f.management, f.Version, client.ObjectKeyFromObject(sm), machine.GetUID()))
-		connections := &childcluster.Reconciler{Client: f.management, Cache: f.Children, Version: f.Version, BeforeDisconnect: f.Cleanup}
+		require.NoError(t, capi.DeleteMachine(t.Context(), f.management, client.ObjectKeyFromObject(sm), machine.GetUID()))
+		connections := &childcluster.Reconciler{Client: f.management, Cache: f.Children, BeforeDisconnect: f.Cleanup}
 		_, err = connections.Reconcile(t.Context(), ctrl.Request{NamespacedName: types.NamespacedName(childKey("child"))})
 		require.NoError(t, err)
 		text, label = f.placed("ws-1")

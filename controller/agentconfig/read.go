@@ -33,7 +33,7 @@ func (r *Reconciler) readChild(ctx context.Context, key childcluster.ClusterKey,
 	for _, sm := range siblings {
 		seen.leaveOut(sm.Name, cmp.Or(sm.Status.NodeRef, &v1alpha1.NodeReference{}).Name)
 	}
-	unowned, err := capi.ListUnowned(ctx, r.Client, r.Version, key.Namespace, key.ClusterName())
+	unowned, err := capi.ListUnowned(ctx, r.Client, key.Namespace, key.ClusterName())
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (r *Reconciler) readDesired(ctx context.Context, key childcluster.ClusterKe
 	if err != nil {
 		return nil, err
 	}
-	machines, err := capi.ListMachines(ctx, r.Client, r.Version, key.Namespace)
+	machines, err := capi.ListMachines(ctx, r.Client, key.Namespace)
 	if err != nil {
 		return nil, err
 	}

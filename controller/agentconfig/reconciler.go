@@ -19,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -54,8 +53,6 @@ type Reconciler struct {
 	Latest client.Reader
 	// Children are the connections to the child clusters.
 	Children *childcluster.Cache
-	// Version is the version of the Machines that the management cluster serves.
-	Version capi.Version
 	// Management identifies this management cluster among those that lend machines to the same child
 	// cluster; see Identity.
 	Management types.UID

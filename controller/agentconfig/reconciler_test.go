@@ -54,7 +54,7 @@ func newFixture(t *testing.T, machines ...*v1alpha1.ScheduledMachine) *fixture {
 		Namespace: reclaim.Namespace, Name: installerName, Labels: map[string]string{"app.kubernetes.io/name": installerName},
 	}}).Build()
 	f.Reconciler = &Reconciler{
-		Client: f.management, Live: f.management, Latest: f.management, Children: f.children.Cache, Version: capi.V1Beta2, Management: "management", Events: f.recorder,
+		Client: f.management, Live: f.management, Latest: f.management, Children: f.children.Cache, Management: "management", Events: f.recorder,
 	}
 	for _, sm := range machines {
 		f.join(sm)
@@ -74,7 +74,7 @@ func (f *fixture) newManagement() client.WithWatch {
 	kinds := runtime.NewScheme()
 	require.NoError(f.t, scheme.AddToScheme(kinds))
 	require.NoError(f.t, v1alpha1.AddToScheme(kinds))
-	machine := capi.V1Beta2.MachineKind()
+	machine := capi.Kind("Machine")
 	kinds.AddKnownTypeWithName(machine, &unstructured.Unstructured{})
 	kinds.AddKnownTypeWithName(machine.GroupVersion().WithKind("MachineList"), &unstructured.UnstructuredList{})
 	builder := fake.NewClientBuilder().WithScheme(kinds).WithStatusSubresource(&v1alpha1.ScheduledMachine{}).
@@ -93,7 +93,7 @@ func (f *fixture) join(sm *v1alpha1.ScheduledMachine) {
 	f.t.Helper()
 	sm.UID, sm.Spec.ClusterName = types.UID("sm-"+sm.Name), "child"
 	require.NoError(f.t, f.management.Create(f.t.Context(), sm))
-	machine := capi.Machine(sm, capi.V1Beta2)
+	machine := capi.Machine(sm)
 	require.NoError(f.t, unstructured.SetNestedField(machine.Object, sm.Name, "status", "nodeRef", "name"))
 	require.NoError(f.t, f.management.Create(f.t.Context(), machine))
 	require.NoError(f.t, f.child.Create(f.t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: sm.Name}}))

@@ -43,7 +43,7 @@ func newFleet(t testing.TB, r *Reconciler, size int) *fleet {
 		name := fmt.Sprintf("ws-%d", i)
 		sm := machineNamed(name, "java")
 		sm.UID, sm.Spec.ClusterName = types.UID("sm-"+name), "child"
-		machine := capi.Machine(sm, capi.V1Beta2)
+		machine := capi.Machine(sm)
 		require.NoError(t, unstructured.SetNestedField(machine.Object, name, "status", "nodeRef", "name"))
 		l, err := newList(sm)
 		require.NoError(t, err)
@@ -128,7 +128,7 @@ const fleetSize = 5000
 // BenchmarkReconcile measures a reconcile of a child cluster that needs no change.
 func BenchmarkReconcile(b *testing.B) {
 	children := childcluster.NewFake()
-	r := &Reconciler{Children: children.Cache, Version: capi.V1Beta2, Management: "m"}
+	r := &Reconciler{Children: children.Cache, Management: "m"}
 	f := newFleet(b, r, fleetSize)
 	r.Client = f
 	children.Connect(childKey("child"), f, nil)

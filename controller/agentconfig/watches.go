@@ -41,7 +41,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Reconciler: r.Wrap("agentconfig", r),
 		Watches: []setup.Watch{
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: enqueueCluster(clusterOf), Predicates: []predicate.Predicate{predicate.Funcs{UpdateFunc: machineMatters}}},
-			{Object: capi.EmptyMachine(r.Version), Handler: enqueueCluster(r.clusterOfMachine), Predicates: []predicate.Predicate{predicate.Funcs{UpdateFunc: mappingMatters}}},
+			{Object: capi.EmptyMachine(), Handler: enqueueCluster(r.clusterOfMachine), Predicates: []predicate.Predicate{predicate.Funcs{UpdateFunc: mappingMatters}}},
 		},
 		Sources: []source.Source{source.Func(r.watchChildren)},
 		Options: r.options(),

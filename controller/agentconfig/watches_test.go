@@ -55,7 +55,7 @@ func TestWatches_RemovalEnqueuesTheClusterOnlyAtItsEnd(t *testing.T) {
 	f, q := newFixture(t, machineNamed("ws-1", "java")), &countingQueue{}
 	require.NoError(t, f.watchChildren(t.Context(), q))
 	node := nodeNamed("ws-1")
-	machine := capi.Machine(machineNamed("ws-1"), capi.V1Beta2)
+	machine := capi.Machine(machineNamed("ws-1"))
 	change := func() (added int) {
 		before := q.added
 		f.children.NodeChanged(childKey("child"), node, nil)

@@ -14,8 +14,8 @@ import (
 )
 
 // GetMachine returns the Machine with that name, or nil if it does not exist.
-func GetMachine(ctx context.Context, c client.Reader, version Version, name types.NamespacedName) (*unstructured.Unstructured, error) {
-	machine := EmptyMachine(version)
+func GetMachine(ctx context.Context, c client.Reader, name types.NamespacedName) (*unstructured.Unstructured, error) {
+	machine := EmptyMachine()
 	err := c.Get(ctx, name, machine)
 	if apierrors.IsNotFound(err) {
 		return nil, nil
@@ -28,10 +28,9 @@ func GetMachine(ctx context.Context, c client.Reader, version Version, name type
 
 // ListMachines returns the Machines of a namespace. They may belong to the informer cache and must
 // not be modified.
-func ListMachines(ctx context.Context, c client.Reader, version Version, namespace string) ([]unstructured.Unstructured, error) {
-	kind := version.MachineKind()
+func ListMachines(ctx context.Context, c client.Reader, namespace string) ([]unstructured.Unstructured, error) {
 	list := &unstructured.UnstructuredList{}
-	list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+	list.SetGroupVersionKind(Kind("MachineList"))
 	if err := c.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("listing Machines in %s: %w", namespace, err)
 	}
@@ -46,8 +45,8 @@ func IsAlone(ctx context.Context, c client.Reader, machine client.Object) bool {
 
 // ListUnowned returns the lent Machines of a Cluster that are alone, or that the ScheduledMachine
 // with their name has not adopted. They must not be modified.
-func ListUnowned(ctx context.Context, c client.Reader, version Version, namespace, clusterName string) ([]*unstructured.Unstructured, error) {
-	machines, err := ListMachines(ctx, c, version, namespace)
+func ListUnowned(ctx context.Context, c client.Reader, namespace, clusterName string) ([]*unstructured.Unstructured, error) {
+	machines, err := ListMachines(ctx, c, namespace)
 	var unowned []*unstructured.Unstructured
 	sm := &v1alpha1.ScheduledMachine{}
 	for i := range machines {
@@ -64,8 +63,8 @@ func ListUnowned(ctx context.Context, c client.Reader, version Version, namespac
 
 // DeleteMachine deletes the Machine with that name and UID. It returns nil if that Machine no
 // longer exists.
-func DeleteMachine(ctx context.Context, c client.Writer, version Version, name types.NamespacedName, uid types.UID) error {
-	machine := EmptyMachine(version)
+func DeleteMachine(ctx context.Context, c client.Writer, name types.NamespacedName, uid types.UID) error {
+	machine := EmptyMachine()
 	machine.SetNamespace(name.Namespace)
 	machine.SetName(name.Name)
 	err := c.Delete(ctx, machine, client.Preconditions{UID: &uid})
@@ -76,9 +75,9 @@ func DeleteMachine(ctx context.Context, c client.Writer, version Version, name t
 }
 
 // EmptyMachine returns a Machine that only has its kind, for watches.
-func EmptyMachine(version Version) *unstructured.Unstructured {
+func EmptyMachine() *unstructured.Unstructured {
 	machine := &unstructured.Unstructured{}
-	machine.SetGroupVersionKind(version.MachineKind())
+	machine.SetGroupVersionKind(Kind("Machine"))
 	return machine
 }
 
@@ -89,8 +88,8 @@ func MachineOwner(_ context.Context, machine client.Object) []reconcile.Request 
 }
 
 // GetCluster returns the Cluster of a ScheduledMachine, or nil if it does not exist.
-func GetCluster(ctx context.Context, c client.Reader, version Version, sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
-	cluster := EmptyCluster(version)
+func GetCluster(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
+	cluster := EmptyCluster()
 	name := types.NamespacedName{Namespace: sm.Namespace, Name: sm.Spec.ClusterName}
 	err := c.Get(ctx, name, cluster)
 	if apierrors.IsNotFound(err) {
@@ -103,17 +102,17 @@ func GetCluster(ctx context.Context, c client.Reader, version Version, sm *v1alp
 }
 
 // EmptyCluster returns a Cluster that only has its kind, for watches.
-func EmptyCluster(version Version) *unstructured.Unstructured {
+func EmptyCluster() *unstructured.Unstructured {
 	cluster := &unstructured.Unstructured{}
-	cluster.SetGroupVersionKind(version.ClusterKind())
+	cluster.SetGroupVersionKind(Kind("Cluster"))
 	return cluster
 }
 
 // ReadIdentity is Identify for the Machines of a reader. It lists them only if they can matter.
-func ReadIdentity(ctx context.Context, c client.Reader, version Version, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (Identity, error) {
+func ReadIdentity(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (Identity, error) {
 	if id := Identify(sm, machine, nil); id.Mapped == machine.GetName() {
 		return id, nil
 	}
-	others, err := ListMachines(ctx, c, version, machine.GetNamespace())
+	others, err := ListMachines(ctx, c, machine.GetNamespace())
 	return Identify(sm, machine, others), err
 }

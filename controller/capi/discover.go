@@ -1,25 +1,18 @@
 package capi
 
 import (
-	"errors"
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Discover returns the newest version of Cluster API's Machines that both the management cluster
-// and the controller support.
-func Discover(mapper meta.RESTMapper) (Version, error) {
-	var errs []error
-	for _, version := range []Version{V1Beta2, V1Beta1} {
-		_, err := mapper.RESTMapping(schema.GroupKind{Group: Group, Kind: "Machine"}, string(version))
-		if err == nil {
-			return version, nil
-		}
-		errs = append(errs, err)
+// CheckInstalled returns an error unless the management cluster serves Machines in Version.
+func CheckInstalled(mapper meta.RESTMapper) error {
+	if _, err := mapper.RESTMapping(Kind("Machine").GroupKind(), Version); err != nil {
+		return fmt.Errorf("the management cluster serves no Machines of %s/%s; install Cluster API 1.11 or later first: %w", Group, Version, err)
 	}
-	return "", fmt.Errorf("the management cluster serves no Machines of %s; install Cluster API first: %w", Group, errors.Join(errs...))
+	return nil
 }
 
 // Serves reports whether the management cluster serves a kind.

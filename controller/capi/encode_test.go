@@ -38,8 +38,7 @@ func requireFile(t *testing.T, file string, got *unstructured.Unstructured) {
 
 func TestBuild_MatchesTestdata(t *testing.T) {
 	sm := scheduledMachine(t)
-	requireFile(t, "machine-v1beta1.yaml", Machine(sm, V1Beta1))
-	requireFile(t, "machine-v1beta2.yaml", Machine(sm, V1Beta2))
+	requireFile(t, "machine-v1beta2.yaml", Machine(sm))
 	bootstrap, err := Bootstrap(sm)
 	require.NoError(t, err)
 	unstructured.RemoveNestedField(bootstrap.Object, "spec", "files")
@@ -54,7 +53,7 @@ func TestBuild_MatchesTestdata(t *testing.T) {
 func TestMachine_WithoutTemplate(t *testing.T) {
 	sm := scheduledMachine(t)
 	sm.Spec.MachineTemplate = nil
-	machine := Machine(sm, V1Beta2)
+	machine := Machine(sm)
 	require.Len(t, machine.GetLabels(), 2)
 	require.Len(t, machine.GetAnnotations(), 8)
 	require.NotContains(t, machine.Object["spec"], "version")
@@ -62,12 +61,12 @@ func TestMachine_WithoutTemplate(t *testing.T) {
 
 func TestMachine_ControllerKeysOverrideTemplate(t *testing.T) {
 	sm := scheduledMachine(t)
-	own := Machine(sm, V1Beta2)
+	own := Machine(sm)
 	sm.Spec.MachineTemplate.Labels = map[string]string{ClusterNameLabel: "other", v1alpha1.ScheduledMachineLabel: "other"}
 	sm.Spec.MachineTemplate.Annotations = map[string]string{
 		v1alpha1.OwnerUIDAnnotation: "other", ExcludeDrainAnnotation: "other", ExcludeVolumeDetachAnnotation: "other",
 	}
-	machine := Machine(sm, V1Beta2)
+	machine := Machine(sm)
 	for key := range sm.Spec.MachineTemplate.Labels {
 		require.Equal(t, own.GetLabels()[key], machine.GetLabels()[key])
 	}
@@ -77,7 +76,7 @@ func TestMachine_ControllerKeysOverrideTemplate(t *testing.T) {
 }
 
 func TestMachine_HasNoControllerReference(t *testing.T) {
-	machine := Machine(scheduledMachine(t), V1Beta1)
+	machine := Machine(scheduledMachine(t))
 	require.Len(t, machine.GetOwnerReferences(), 1)
 	require.Nil(t, metav1.GetControllerOf(machine))
 }
@@ -85,7 +84,7 @@ func TestMachine_HasNoControllerReference(t *testing.T) {
 func TestBuild_DoesNotModifyScheduledMachine(t *testing.T) {
 	sm := scheduledMachine(t)
 	before := sm.DeepCopy()
-	machine := Machine(sm, V1Beta2)
+	machine := Machine(sm)
 	machine.SetLabels(map[string]string{})
 	bootstrap, err := Bootstrap(sm)
 	require.NoError(t, err)
@@ -156,5 +155,5 @@ func TestOutdated_ComparesTemplateHashes(t *testing.T) {
 	require.True(t, Outdated(there, wanted), "a field can have another meaning in another API version")
 	there.SetAnnotations(nil)
 	require.False(t, Outdated(there, wanted), "objects of earlier controllers have no hash")
-	require.NotContains(t, Machine(sm, V1Beta2).GetAnnotations(), v1alpha1.TemplateHashAnnotation, "a Machine is never replaced")
+	require.NotContains(t, Machine(sm).GetAnnotations(), v1alpha1.TemplateHashAnnotation, "a Machine is never replaced")
 }

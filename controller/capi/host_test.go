@@ -102,7 +102,7 @@ func TestInfrastructure_CleansUpUnlessTheUserDoes(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, hostscripts.CleanUpCommands("team-a/child/ws-1"), commands)
 		require.True(t, k0smotron.GetsCleanUp(sm))
-		require.True(t, k0smotron.CleanUpKillsPods(Machine(sm, V1Beta2)))
+		require.True(t, k0smotron.CleanUpKillsPods(Machine(sm)))
 
 		sm = lent(t, version, noSpec, fmt.Sprintf(`{"address":"192.0.2.17",%q:["mine"]}`, field))
 		infrastructure, err = Infrastructure(sm)
@@ -111,7 +111,7 @@ func TestInfrastructure_CleansUpUnlessTheUserDoes(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, []string{"mine"}, commands)
 		require.False(t, k0smotron.GetsCleanUp(sm))
-		require.False(t, k0smotron.CleanUpKillsPods(Machine(sm, V1Beta2)))
+		require.False(t, k0smotron.CleanUpKillsPods(Machine(sm)))
 		require.True(t, k0smotron.GetsJoinCheck(sm))
 	}
 }

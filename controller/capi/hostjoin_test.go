@@ -29,5 +29,5 @@ func TestBootstrap_DedicatedIPReplacesLeftOverObject(t *testing.T) {
 	dedicated, err := Bootstrap(sm)
 	require.NoError(t, err)
 	require.True(t, Outdated(shared, dedicated), "the host would join in the owner's network")
-	require.Equal(t, dedicated.GetLabels()[v1alpha1.MACAddressLabel], Machine(sm, V1Beta2).GetLabels()[v1alpha1.MACAddressLabel])
+	require.Equal(t, dedicated.GetLabels()[v1alpha1.MACAddressLabel], Machine(sm).GetLabels()[v1alpha1.MACAddressLabel])
 }

@@ -13,7 +13,7 @@ func TestIdentify(t *testing.T) {
 	sm := scheduledMachine(t)
 	sm.UID = "sm-1"
 	machine := func(name, hostname, mapped string) unstructured.Unstructured {
-		m := Machine(sm, V1Beta2)
+		m := Machine(sm)
 		m.SetName(name)
 		m.SetAnnotations(merge(m.GetAnnotations(), map[string]string{v1alpha1.SystemHostnameAnnotation: hostname}))
 		require.NoError(t, unstructured.SetNestedField(m.Object, mapped, "status", "nodeRef", "name"))

@@ -16,16 +16,16 @@ import (
 // its wait for volumes. They are set at creation, because Cluster API may read them too late in an
 // emergency: while it drains a Machine, it reconciles it only at intervals. The owner reference is
 // not a controller reference, because Cluster API adopts only Machines without a controller.
-func Machine(sm *v1alpha1.ScheduledMachine, version Version) *unstructured.Unstructured {
+func Machine(sm *v1alpha1.ScheduledMachine) *unstructured.Unstructured {
 	template := sm.Spec.MachineTemplate
 	if template == nil {
 		template = &v1alpha1.MachineTemplate{}
 	}
-	machine := newObject(sm, version.MachineKind())
+	machine := newObject(sm, Kind("Machine"))
 	machine.SetLabels(merge(template.Labels, machine.GetLabels(), k0smotron.NetworkLabels(sm)))
 	machine.SetAnnotations(merge(template.Annotations, machine.GetAnnotations(), creationAnnotations(sm)))
 	machine.SetOwnerReferences([]metav1.OwnerReference{ownerReference(sm)})
-	machine.Object["spec"] = machineSpec(sm, version, template.Version)
+	machine.Object["spec"] = machineSpec(sm, template.Version)
 	return machine
 }
 
@@ -42,16 +42,12 @@ func creationAnnotations(sm *v1alpha1.ScheduledMachine) map[string]string {
 
 // machineSpec limits the time in which Cluster API tries to delete the Node to 10 seconds, the
 // default of its webhook. Without the limit it would retry forever.
-func machineSpec(sm *v1alpha1.ScheduledMachine, version Version, kubernetes string) map[string]any {
+func machineSpec(sm *v1alpha1.ScheduledMachine, kubernetes string) map[string]any {
 	spec := map[string]any{
 		"clusterName":       sm.Spec.ClusterName,
-		"bootstrap":         map[string]any{"configRef": reference(sm, version, sm.Spec.BootstrapSpec)},
-		"infrastructureRef": reference(sm, version, sm.Spec.InfrastructureSpec),
-	}
-	if version == V1Beta1 {
-		spec["nodeDeletionTimeout"] = "10s"
-	} else {
-		spec["deletion"] = map[string]any{"nodeDeletionTimeoutSeconds": int64(10)}
+		"bootstrap":         map[string]any{"configRef": reference(sm, sm.Spec.BootstrapSpec)},
+		"infrastructureRef": reference(sm, sm.Spec.InfrastructureSpec),
+		"deletion":          map[string]any{"nodeDeletionTimeoutSeconds": int64(10)},
 	}
 	if kubernetes != "" {
 		spec["version"] = kubernetes
@@ -59,10 +55,7 @@ func machineSpec(sm *v1alpha1.ScheduledMachine, version Version, kubernetes stri
 	return spec
 }
 
-func reference(sm *v1alpha1.ScheduledMachine, version Version, to v1alpha1.ObjectTemplate) map[string]any {
-	if version == V1Beta1 {
-		return map[string]any{"apiVersion": to.APIVersion, "kind": to.Kind, "name": sm.Name, "namespace": sm.Namespace}
-	}
+func reference(sm *v1alpha1.ScheduledMachine, to v1alpha1.ObjectTemplate) map[string]any {
 	group, _, _ := strings.Cut(to.APIVersion, "/")
 	return map[string]any{"apiGroup": group, "kind": to.Kind, "name": sm.Name}
 }

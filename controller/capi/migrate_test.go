@@ -15,7 +15,7 @@ func TestMigrate_MigratesObjectsOfRustVersion(t *testing.T) {
 	sm.Spec.MachineTemplate = nil
 	bootstrap, err := Bootstrap(sm)
 	require.NoError(t, err)
-	for _, want := range []*unstructured.Unstructured{Machine(sm, V1Beta1), Machine(sm, V1Beta2), bootstrap} {
+	for _, want := range []*unstructured.Unstructured{Machine(sm), bootstrap} {
 		old := want.DeepCopy()
 		asInRust(old, sm.UID)
 		old.SetAnnotations(map[string]string{"example.org/a": "b"})
@@ -37,8 +37,8 @@ func TestMigrate_MigratesObjectsOfRustVersion(t *testing.T) {
 
 func TestMigrate_IgnoresOtherObjects(t *testing.T) {
 	sm := scheduledMachine(t)
-	require.False(t, Migrate(Machine(sm, V1Beta2), sm), "an object of this version")
-	another := Machine(sm, V1Beta2)
+	require.False(t, Migrate(Machine(sm), sm), "an object of this version")
+	another := Machine(sm)
 	asInRust(another, "0")
 	before := another.DeepCopy()
 	require.False(t, Migrate(another, sm), "an object of a deleted ScheduledMachine")
@@ -48,7 +48,7 @@ func TestMigrate_IgnoresOtherObjects(t *testing.T) {
 // Cluster API adds the Machine or the Cluster as an owner.
 func TestMigrate_KeepsOtherOwnerReferences(t *testing.T) {
 	sm := scheduledMachine(t)
-	machine := Machine(sm, V1Beta2)
+	machine := Machine(sm)
 	asInRust(machine, sm.UID)
 	cluster := metav1.OwnerReference{APIVersion: "cluster.x-k8s.io/v1beta2", Kind: "Cluster", Name: "team-a", UID: "c"}
 	machine.SetOwnerReferences(append([]metav1.OwnerReference{cluster}, machine.GetOwnerReferences()...))

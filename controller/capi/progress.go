@@ -1,16 +1,13 @@
 package capi
 
 import (
-	"slices"
-
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 // BootstrapReady reports whether the bootstrap data of a Machine exists. If not, why is Cluster
 // API's message, if any.
 func BootstrapReady(machine *unstructured.Unstructured) (ready bool, why string) {
-	return isTrue(machine, "bootstrapReady") || isTrue(machine, "initialization", "bootstrapDataSecretCreated"),
-		conditionMessage(machine, "BootstrapReady", "BootstrapConfigReady")
+	return initialized(machine, "bootstrapDataSecretCreated"), unmetMessage(machine, "BootstrapConfigReady")
 }
 
 // InfrastructureReady reports whether the host of a Machine is set up. If not, why is Cluster API's
@@ -21,26 +18,32 @@ func BootstrapReady(machine *unstructured.Unstructured) (ready bool, why string)
 // Machine only after the host was set up.
 func InfrastructureReady(machine *unstructured.Unstructured) (ready bool, why string) {
 	providerID, _, _ := unstructured.NestedString(machine.Object, "spec", "providerID")
-	return providerID != "" || isTrue(machine, "infrastructureReady") || isTrue(machine, "initialization", "infrastructureProvisioned"),
-		conditionMessage(machine, "InfrastructureReady")
+	return providerID != "" || initialized(machine, "infrastructureProvisioned"),
+		unmetMessage(machine, "InfrastructureReady")
 }
 
-// isTrue returns a boolean field of the status. v1beta1 and v1beta2 use different names.
-func isTrue(machine *unstructured.Unstructured, path ...string) bool {
-	value, _, _ := unstructured.NestedBool(machine.Object, append([]string{"status"}, path...)...)
+// initialized returns a field of status.initialization.
+func initialized(machine *unstructured.Unstructured, field string) bool {
+	value, _, _ := unstructured.NestedBool(machine.Object, "status", "initialization", field)
 	return value
 }
 
-// conditionMessage returns the message of the first of these conditions that exists and is not
-// True.
-func conditionMessage(machine *unstructured.Unstructured, kinds ...string) string {
-	conditions, _, _ := unstructured.NestedSlice(machine.Object, "status", "conditions")
-	for _, c := range conditions {
-		condition, ok := c.(map[string]any)
-		kind, _ := condition["type"].(string)
-		if message, _ := condition["message"].(string); ok && slices.Contains(kinds, kind) && condition["status"] != "True" {
-			return message
-		}
+// unmetMessage returns the message of a condition unless the condition is True.
+func unmetMessage(machine *unstructured.Unstructured, kind string) string {
+	if message, isTrue := condition(machine, kind); !isTrue {
+		return message
 	}
 	return ""
+}
+
+// condition returns the message of a condition, and whether the condition is True.
+func condition(machine *unstructured.Unstructured, kind string) (message string, isTrue bool) {
+	conditions, _, _ := unstructured.NestedSlice(machine.Object, "status", "conditions")
+	for _, entry := range conditions {
+		if fields, _ := entry.(map[string]any); fields["type"] == kind {
+			message, _ = fields["message"].(string)
+			return message, fields["status"] == "True"
+		}
+	}
+	return "", false
 }

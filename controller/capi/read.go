@@ -59,11 +59,7 @@ func InfrastructureKind(machine *unstructured.Unstructured) schema.GroupKind {
 
 func kindOf(machine *unstructured.Unstructured, ref ...string) schema.GroupKind {
 	at := func(field string) string { return text(machine, append(slices.Clone(ref), field)...) }
-	group := at("apiGroup")
-	if group == "" {
-		group, _, _ = strings.Cut(at("apiVersion"), "/")
-	}
-	return schema.GroupKind{Group: group, Kind: at("kind")}
+	return schema.GroupKind{Group: at("apiGroup"), Kind: at("kind")}
 }
 
 // BootstrapDataReady reports whether a Machine has bootstrap data. If it is deleted without it, its
@@ -79,7 +75,7 @@ type Deletion struct {
 	// Hooks are the annotations that block the deletion, sorted. Only the clients that set them may
 	// remove them.
 	Hooks []string
-	// Message is Cluster API's message about what it waits for. Versions before 1.9 have none.
+	// Message is Cluster API's message about what it waits for.
 	Message string
 }
 
@@ -89,7 +85,8 @@ func DeletionOf(machine *unstructured.Unstructured) (Deletion, bool) {
 	if deleted == nil {
 		return Deletion{}, false
 	}
-	return Deletion{Since: deleted.Time, Hooks: deletionHooks(machine), Message: deletingMessage(machine)}, true
+	message, _ := condition(machine, "Deleting")
+	return Deletion{Since: deleted.Time, Hooks: deletionHooks(machine), Message: message}, true
 }
 
 // HasDeletionHook reports whether the Machine has a pre-drain or pre-terminate hook annotation. Its
@@ -107,22 +104,6 @@ func deletionHooks(machine *unstructured.Unstructured) []string {
 	}
 	slices.Sort(hooks)
 	return hooks
-}
-
-// deletingMessage returns the message of the condition Deleting. v1beta1 has it in
-// status.v1beta2.conditions.
-func deletingMessage(machine *unstructured.Unstructured) string {
-	for _, path := range [][]string{{"status", "conditions"}, {"status", "v1beta2", "conditions"}} {
-		conditions, _, _ := unstructured.NestedSlice(machine.Object, path...)
-		for _, entry := range conditions {
-			condition, _ := entry.(map[string]any)
-			if condition["type"] == "Deleting" {
-				message, _ := condition["message"].(string)
-				return message
-			}
-		}
-	}
-	return ""
 }
 
 // Paused reports whether an object is paused, by spec.paused of a Cluster or by annotation.

@@ -76,7 +76,7 @@ func TestOwnedBy_ComparesUID(t *testing.T) {
 			u.SetOwnerReferences(refs)
 		}, false},
 	} {
-		machine := Machine(sm, V1Beta2)
+		machine := Machine(sm)
 		tt.change(machine)
 		require.Equal(t, tt.want, OwnedBy(machine, sm), name)
 	}
@@ -96,7 +96,7 @@ func asInRust(u *unstructured.Unstructured, uid types.UID) {
 func TestOwnedBy_FalseWithoutUID(t *testing.T) {
 	sm := scheduledMachine(t)
 	sm.UID = ""
-	require.False(t, OwnedBy(Machine(sm, V1Beta2), sm))
+	require.False(t, OwnedBy(Machine(sm), sm))
 }
 
 func TestPaused(t *testing.T) {
@@ -111,7 +111,7 @@ func TestPaused(t *testing.T) {
 }
 
 func TestDeletionOf(t *testing.T) {
-	machine := Machine(scheduledMachine(t), V1Beta2)
+	machine := Machine(scheduledMachine(t))
 	_, ok := DeletionOf(machine)
 	require.False(t, ok)
 
@@ -134,7 +134,6 @@ func TestDeletionOf_ReturnsMessageOfClusterAPI(t *testing.T) {
 	const deleting = "[{type: Ready, message: no}, {type: Deleting, message: waiting for RemoteMachine}]"
 	for text, want := range map[string]string{
 		"{conditions: " + deleting + "}":             "waiting for RemoteMachine",
-		"{v1beta2: {conditions: " + deleting + "}}":  "waiting for RemoteMachine",
 		"{conditions: [{type: Ready, message: no}]}": "",
 		"{conditions: [odd, {type: Deleting}]}":      "",
 	} {
@@ -146,6 +145,7 @@ func TestDeletionOf_ReturnsMessageOfClusterAPI(t *testing.T) {
 }
 
 func TestBootstrapKindAndInfrastructureKind(t *testing.T) {
-	require.Equal(t, "cluster.x-k8s.io/v1beta1, Kind=Machine", V1Beta1.MachineKind().String())
-	require.Equal(t, "cluster.x-k8s.io/v1beta2, Kind=Cluster", V1Beta2.ClusterKind().String())
+	machine := Machine(scheduledMachine(t))
+	require.Equal(t, "K0sWorkerConfig.bootstrap.cluster.x-k8s.io", BootstrapKind(machine).String())
+	require.Equal(t, "RemoteMachine.infrastructure.cluster.x-k8s.io", InfrastructureKind(machine).String())
 }

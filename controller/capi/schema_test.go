@@ -17,14 +17,12 @@ import (
 // The API server drops unknown fields, so a misspelled one would have no effect.
 func TestMachine_MatchesClusterAPISchema(t *testing.T) {
 	schemas := machineSchemas(t)
-	for _, version := range []Version{V1Beta1, V1Beta2} {
-		require.Contains(t, schemas, version)
-		requireFits(t, schemas[version], Machine(scheduledMachine(t), version).Object, string(version))
-	}
+	require.Contains(t, schemas, Version)
+	requireFits(t, schemas[Version], Machine(scheduledMachine(t)).Object, Version)
 }
 
 // machineSchemas reads the Machine CRD from the module that tools/controlplane/built is built from.
-func machineSchemas(t *testing.T) map[Version]map[string]any {
+func machineSchemas(t *testing.T) map[string]map[string]any {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(clusterAPI(t), "core/config/crd/bases/cluster.x-k8s.io_machines.yaml"))
 	require.NoError(t, err)
@@ -32,11 +30,11 @@ func machineSchemas(t *testing.T) map[Version]map[string]any {
 	require.NoError(t, yaml.Unmarshal(data, &crd.Object))
 	versions, _, err := unstructured.NestedSlice(crd.Object, "spec", "versions")
 	require.NoError(t, err)
-	schemas := map[Version]map[string]any{}
+	schemas := map[string]map[string]any{}
 	for _, version := range versions {
 		schema, _, err := unstructured.NestedMap(version.(map[string]any), "schema", "openAPIV3Schema")
 		require.NoError(t, err)
-		schemas[Version(version.(map[string]any)["name"].(string))] = schema
+		schemas[version.(map[string]any)["name"].(string)] = schema
 	}
 	return schemas
 }

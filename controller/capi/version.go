@@ -2,18 +2,11 @@ package capi
 
 import "k8s.io/apimachinery/pkg/runtime/schema"
 
-// Version is a version of the cluster.x-k8s.io API. Cluster API before 1.11 serves only v1beta1,
-// and from 1.16 on only v1beta2.
-type Version string
-
-// Supported versions.
+// The API group of Machine and Cluster, and the version that Cluster API serves since 1.11.
 const (
-	V1Beta1 Version = "v1beta1"
-	V1Beta2 Version = "v1beta2"
+	Group   = "cluster.x-k8s.io"
+	Version = "v1beta2"
 )
-
-// Group is the API group of Machine and Cluster.
-const Group = "cluster.x-k8s.io"
 
 // Labels and annotations of Cluster API.
 const (
@@ -37,16 +30,7 @@ const (
 	preTerminateHookPrefix = "pre-terminate.delete.hook.machine.cluster.x-k8s.io"
 )
 
-// MachineKind returns the kind Machine in this version.
-func (v Version) MachineKind() schema.GroupVersionKind { return v.kind("Machine") }
-
-// ClusterKind returns the kind Cluster in this version.
-func (v Version) ClusterKind() schema.GroupVersionKind { return v.kind("Cluster") }
-
-// DrainRuleKind returns the kind MachineDrainRule in this version. Cluster API before 1.9 does not
-// serve it.
-func (v Version) DrainRuleKind() schema.GroupVersionKind { return v.kind("MachineDrainRule") }
-
-func (v Version) kind(kind string) schema.GroupVersionKind {
-	return schema.GroupVersionKind{Group: Group, Version: string(v), Kind: kind}
+// Kind returns a kind of Cluster API, such as Machine or ClusterList.
+func Kind(kind string) schema.GroupVersionKind {
+	return schema.GroupVersionKind{Group: Group, Version: Version, Kind: kind}
 }

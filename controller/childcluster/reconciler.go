@@ -49,8 +49,6 @@ const cleanupTimeout = 5 * time.Second
 type Reconciler struct {
 	Client client.Client
 	Cache  *Cache
-	// Version is the version of the Machines that the management cluster serves.
-	Version capi.Version
 	// BeforeDisconnect cleans up a cluster that has no ScheduledMachine any more, before it is
 	// disconnected. It is called once, for at most cleanupTimeout.
 	BeforeDisconnect func(context.Context, ClusterKey)
@@ -66,7 +64,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Watches: []setup.Watch{
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: handler.EnqueueRequestsFromMapFunc(clusterOfMachine),
 				Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}}},
-			{Object: capi.EmptyMachine(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(r.clusterOfLoneMachine)},
+			{Object: capi.EmptyMachine(), Handler: handler.EnqueueRequestsFromMapFunc(r.clusterOfLoneMachine)},
 			{Object: &corev1.Secret{}, Handler: handler.EnqueueRequestsFromMapFunc(clusterOfSecret)},
 		},
 		Sources: []source.Source{source.Func(r.enqueueRechecks)},
@@ -139,7 +137,7 @@ func (r *Reconciler) isNeeded(ctx context.Context, key ClusterKey) (bool, error)
 	if err != nil || len(scheduled) > 0 || key.Name != key.ClusterName() {
 		return len(scheduled) > 0, err
 	}
-	machines, err := capi.ListUnowned(ctx, r.Client, r.Version, key.Namespace, key.Name)
+	machines, err := capi.ListUnowned(ctx, r.Client, key.Namespace, key.Name)
 	return slices.ContainsFunc(machines, func(m *unstructured.Unstructured) bool { return capi.IsAlone(ctx, r.Client, m) }), err
 }
 

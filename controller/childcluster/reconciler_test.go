@@ -66,7 +66,7 @@ func newFixture(t testing.TB, objects ...client.Object) *fixture {
 	t.Helper()
 	f := &fixture{}
 	c := management(t, objects...)
-	f.Reconciler = &Reconciler{Client: c, Version: capi.V1Beta2, Cache: NewCache(c, logr.Discard()), BeforeDisconnect: func(context.Context, ClusterKey) { f.cleanups++ }}
+	f.Reconciler = &Reconciler{Client: c, Cache: NewCache(c, logr.Discard()), BeforeDisconnect: func(context.Context, ClusterKey) { f.cleanups++ }}
 	t.Cleanup(f.Cache.Close)
 	return f
 }
@@ -112,7 +112,7 @@ func TestReconcile_ConnectsAndDisconnects(t *testing.T) {
 func TestReconcile_ConnectsForAMachineWithoutScheduledMachine(t *testing.T) {
 	server, sm := newAPIServer(t, node("ws-1")), scheduled("ws-1", "child")
 	sm.UID = "sm-1"
-	machine := capi.Machine(sm, capi.V1Beta2)
+	machine := capi.Machine(sm)
 	f := newFixture(t, machine, secretFor("child", server.kubeconfig(t)))
 	require.Equal(t, []ctrl.Request{{NamespacedName: types.NamespacedName(keyOf("child"))}}, f.clusterOfLoneMachine(t.Context(), machine))
 	require.Equal(t, checkInterval, f.reconcile(t, "child"))

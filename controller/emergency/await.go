@@ -169,7 +169,7 @@ func (r *Reconciler) awaitMachine(ctx context.Context, s *scope) (time.Duration,
 	if waiting := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionShuttingDown); waiting != nil && waiting.Reason == v1alpha1.ReasonPaused {
 		r.releaseHost(ctx, s, machine) // Cluster API may not notice that the Cluster is resumed before its next resync, up to ten minutes later
 	}
-	cluster, err := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
+	cluster, err := capi.GetCluster(ctx, r.Client, s.sm)
 	if err != nil {
 		return 0, err
 	}

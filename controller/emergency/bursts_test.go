@@ -27,7 +27,7 @@ func (f *fixture) neighbour(cluster string) types.NamespacedName {
 	sm.Name, sm.UID, sm.ResourceVersion, sm.Spec.ClusterName = "ws-2", "", "", cluster
 	node.Name, node.UID, node.ResourceVersion = "ws-2", "", ""
 	require.NoError(f.t, f.management.Create(ctx, sm))
-	require.NoError(f.t, f.management.Create(ctx, capi.Machine(sm, capi.V1Beta2)))
+	require.NoError(f.t, f.management.Create(ctx, capi.Machine(sm)))
 	require.NoError(f.t, f.child.Create(ctx, node))
 	return client.ObjectKeyFromObject(sm)
 }

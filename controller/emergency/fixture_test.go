@@ -59,10 +59,10 @@ func newFixture(t *testing.T, changes ...func(*fixture)) *fixture {
 		APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine", Spec: runtime.RawExtension{Raw: []byte(`{"address":"10.0.0.1"}`)},
 	}
 	f.sm.Status.LastScheduledTime = &metav1.Time{Time: f.now.Add(-2 * time.Hour)}
-	f.cluster = capi.EmptyCluster(capi.V1Beta2)
+	f.cluster = capi.EmptyCluster()
 	f.cluster.SetNamespace("team-a")
 	f.cluster.SetName("child")
-	f.machine = capi.Machine(f.sm, capi.V1Beta2)
+	f.machine = capi.Machine(f.sm)
 	f.machine.SetUID("m-1")
 	require.NoError(t, unstructured.SetNestedField(f.machine.Object, "ws-1", "status", "nodeRef", "name"))
 	require.NoError(t, unstructured.SetNestedField(f.machine.Object, "ws-1", "spec", "bootstrap", "dataSecretName"))
@@ -130,7 +130,7 @@ func (f *fixture) reconciler() *Reconciler {
 	counted, err := metrics.New(prometheus.NewRegistry(), time.Now)
 	require.NoError(f.t, err)
 	return &Reconciler{
-		Client: f.management.Writes(f.write), Live: f.management, Children: f.children.Cache, Version: capi.V1Beta2, Metrics: counted,
+		Client: f.management.Writes(f.write), Live: f.management, Children: f.children.Cache, Metrics: counted,
 		Events: events.NewFakeRecorder(1000), Now: func() time.Time { return f.now }, PodKillWait: 10 * time.Second,
 	}
 }

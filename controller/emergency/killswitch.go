@@ -20,7 +20,7 @@ func (r *Reconciler) beginTermination(ctx context.Context, s *scope) (bool, erro
 	if err != nil || machine == nil {
 		return false, err
 	}
-	id, err := capi.ReadIdentity(ctx, r.Client, r.Version, s.sm, machine)
+	id, err := capi.ReadIdentity(ctx, r.Client, s.sm, machine)
 	if err != nil {
 		return false, err
 	}
@@ -56,7 +56,7 @@ func (r *Reconciler) findNode(ctx context.Context, s *scope) {
 	if err != nil || machine == nil {
 		return
 	}
-	id, err := capi.ReadIdentity(ctx, r.Client, r.Version, s.sm, machine)
+	id, err := capi.ReadIdentity(ctx, r.Client, s.sm, machine)
 	if err != nil {
 		return
 	}

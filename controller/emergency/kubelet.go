@@ -44,7 +44,7 @@ func (r *Reconciler) awaitKubelet(ctx context.Context, s *scope) (time.Duration,
 // hostKillsPods reports whether the deletion of Node and Machine kills the processes of the pods at once.
 func (r *Reconciler) hostKillsPods(ctx context.Context, s *scope) bool {
 	machine, _ := r.recordedMachine(ctx, s)
-	cluster, _ := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
+	cluster, _ := capi.GetCluster(ctx, r.Client, s.sm)
 	return s.needsNoKubelet(machine) && !capi.HasDeletionHook(machine) && cluster != nil && !capi.Paused(cluster)
 }
 

@@ -41,7 +41,7 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *scope, machine *unstr
 		s.steps.MachineDeletedAt = r.doneAt(s, true)
 		return nil
 	}
-	if err := capi.DeleteMachine(ctx, r.Client, r.Version, client.ObjectKeyFromObject(s.sm), s.steps.MachineUID); err != nil {
+	if err := capi.DeleteMachine(ctx, r.Client, client.ObjectKeyFromObject(s.sm), s.steps.MachineUID); err != nil {
 		return err
 	}
 	s.steps.MachineDeletedAt = r.doneAt(s, machine.GetDeletionTimestamp() != nil)
@@ -63,7 +63,7 @@ func (r *Reconciler) releaseHost(ctx context.Context, s *scope, machine *unstruc
 }
 
 func (r *Reconciler) deleteInfrastructure(ctx context.Context, s *scope, machine *unstructured.Unstructured) error {
-	cluster, err := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
+	cluster, err := capi.GetCluster(ctx, r.Client, s.sm)
 	if err != nil || cluster == nil || capi.Paused(cluster) {
 		return err
 	}

@@ -85,6 +85,6 @@ func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 
 // ownsNode reports whether a Node can belong to the ScheduledMachine.
 func (r *Reconciler) ownsNode(ctx context.Context, sm *v1alpha1.ScheduledMachine, node string) (bool, error) {
-	machines, err := capi.ListMachines(ctx, r.Client, r.Version, sm.Namespace)
+	machines, err := capi.ListMachines(ctx, r.Client, sm.Namespace)
 	return err == nil && capi.MayOwn(sm, node, machines), err
 }

@@ -46,8 +46,6 @@ type Reconciler struct {
 	Live   client.Reader
 	// Children are the connections to the child clusters.
 	Children *childcluster.Cache
-	// Version is the version of the Machines that the management cluster serves.
-	Version capi.Version
 	// Hosts checks whether a host is up before its Machine is deleted. A new request needs no check,
 	// because it comes from the host.
 	Hosts hostprobe.Hosts
@@ -92,7 +90,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Reconciler: r.Metrics.Reconciler("emergency", r),
 		Watches: []setup.Watch{
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
-			{Object: capi.EmptyMachine(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(capi.MachineOwner)},
+			{Object: capi.EmptyMachine(), Handler: handler.EnqueueRequestsFromMapFunc(capi.MachineOwner)},
 		},
 		Sources: []source.Source{urgent(queueing.NodeSource(r.Client, r.Children, RequestChanged)), queueing.ConnectionSource(r.Client, r.Children), source.Func(r.enqueueAll)},
 		Options: controller.Options{
@@ -104,7 +102,6 @@ func (r *Reconciler) Controller() setup.Controller {
 }
 
 // +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines,verbs=get;list;watch
-// +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines/status,verbs=update
 // +kubebuilder:rbac:groups=cluster.x-k8s.io,resources=machines,verbs=get;list;watch;delete
 // +kubebuilder:rbac:groups=cluster.x-k8s.io,resources=clusters,verbs=list;watch
 // +kubebuilder:rbac:groups=infrastructure.cluster.x-k8s.io,resources=remotemachines,verbs=get;delete

@@ -93,13 +93,13 @@ func (r *Reconciler) confirm(ctx context.Context, s *scope, found finding) (bool
 // cachedRequest reads the request from the cached Node of the ScheduledMachine. It does not depend
 // on Machine.status.nodeRef, which lags, and is never set if two Nodes have the same providerID.
 func (r *Reconciler) cachedRequest(ctx context.Context, s *scope) (found finding, asked bool, err error) {
-	found.machine, err = capi.GetMachine(ctx, r.Client, r.Version, client.ObjectKeyFromObject(s.sm))
+	found.machine, err = capi.GetMachine(ctx, r.Client, client.ObjectKeyFromObject(s.sm))
 	if err != nil || found.machine == nil {
 		return found, false, err
 	}
 	var id capi.Identity
 	if capi.OwnedBy(found.machine, s.sm) {
-		if id, err = capi.ReadIdentity(ctx, r.Client, r.Version, s.sm, found.machine); err != nil {
+		if id, err = capi.ReadIdentity(ctx, r.Client, s.sm, found.machine); err != nil {
 			return found, false, err
 		}
 	}
@@ -114,7 +114,7 @@ func (r *Reconciler) cachedRequest(ctx context.Context, s *scope) (found finding
 
 // ownMachine returns the ScheduledMachine's Machine, or nil.
 func (r *Reconciler) ownMachine(ctx context.Context, sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
-	machine, err := capi.GetMachine(ctx, r.Client, r.Version, client.ObjectKeyFromObject(sm))
+	machine, err := capi.GetMachine(ctx, r.Client, client.ObjectKeyFromObject(sm))
 	if err != nil || machine == nil || !capi.OwnedBy(machine, sm) {
 		return nil, err
 	}

@@ -41,7 +41,6 @@ type Reconciler struct {
 	// Client reads from the manager's cache, whose Secrets have passed StripSecret.
 	Client   client.Reader
 	Children *childcluster.Cache
-	Version  capi.Version
 	Now      func() time.Time
 
 	// tokens has a []*token for the name of each Machine, because its bootstrap data is deleted with it.
@@ -69,7 +68,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Name:       "jointoken",
 		Reconciler: r,
 		Watches: []setup.Watch{
-			{Object: capi.EmptyMachine(r.Version), Handler: &handler.EnqueueRequestForObject{}},
+			{Object: capi.EmptyMachine(), Handler: &handler.EnqueueRequestForObject{}},
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: &handler.EnqueueRequestForObject{}, Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}}},
 			{Object: &corev1.Secret{}, Handler: &handler.EnqueueRequestForObject{}},
 		},
@@ -123,7 +122,7 @@ func (r *Reconciler) followKubeconfig(ctx context.Context, name types.Namespaced
 // read returns a Machine and its token. The token has no ID unless a ScheduledMachine has created the
 // Machine and k0smotron its bootstrap data.
 func (r *Reconciler) read(ctx context.Context, name types.NamespacedName) (*unstructured.Unstructured, token, error) {
-	machine, err := capi.GetMachine(ctx, r.Client, r.Version, name)
+	machine, err := capi.GetMachine(ctx, r.Client, name)
 	if err != nil || machine == nil || capi.BootstrapKind(machine).Kind != "K0sWorkerConfig" {
 		return nil, token{}, err
 	}

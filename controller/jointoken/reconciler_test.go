@@ -66,7 +66,7 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		now := time.Date(2026, 4, 20, 19, 0, 0, 0, time.UTC)
 		sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
 		sm.Spec.BootstrapSpec.Kind = "K0sWorkerConfig"
-		machine := capi.Machine(sm, capi.V1Beta2)
+		machine := capi.Machine(sm)
 		machine.SetCreationTimestamp(metav1.NewTime(now))
 		if test.mapped {
 			machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": "ws-1"}}
@@ -74,7 +74,7 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
 		child := fake.NewFakeClient(secret, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", CreationTimestamp: metav1.NewTime(now.Add(-test.nodeAge))}})
 		management, children := apiserver.With(sm, machine, cached(t, "abc123.0123456789abcdef")), childcluster.NewFake()
-		r := &Reconciler{Client: management, Children: children.Cache, Version: capi.V1Beta2, Now: func() time.Time { return now }}
+		r := &Reconciler{Client: management, Children: children.Cache, Now: func() time.Time { return now }}
 		requeues := func() bool {
 			result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(sm)})
 			require.NoError(t, err)
@@ -104,9 +104,9 @@ func TestReconcile_FollowsACorrectedKubeconfig(t *testing.T) {
 		now, children := time.Now(), childcluster.NewFake()
 		sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
 		sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1alpha1.SecretKeyReference{Name: "wrong"}
-		machine := capi.Machine(sm, capi.V1Beta2)
+		machine := capi.Machine(sm)
 		machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": sm.Name}}
-		r := &Reconciler{Children: children.Cache, Version: capi.V1Beta2, Now: func() time.Time { return now }}
+		r := &Reconciler{Children: children.Cache, Now: func() time.Time { return now }}
 		reconcile := func() {
 			r.Client, now = apiserver.With(sm, machine, cached(t, "abc123.0123456789abcdef")), now.Add(time.Hour)
 			_, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(sm)})
@@ -154,14 +154,14 @@ func TestController_RevokesTokenWhenTheKubeconfigIsEdited(t *testing.T) {
 	sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1alpha1.SecretKeyReference{Name: "wrong"}
 	edited := sm.DeepCopy()
 	edited.Generation, edited.Spec.KubeconfigSecretRef.Name = 2, "right"
-	machine, data := capi.Machine(sm, capi.V1Beta2), cached(t, "abc123.0123456789abcdef")
+	machine, data := capi.Machine(sm), cached(t, "abc123.0123456789abcdef")
 	machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": sm.Name}}
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
 	wrong, right, children := fake.NewFakeClient(), fake.NewFakeClient(secret), childcluster.NewFake()
 	children.Connect(childcluster.Key(sm), childcluster.FakeReader(wrong), wrong)
 	children.Connect(childcluster.Key(edited), childcluster.FakeReader(right), right)
 	now := time.Now()
-	r := &Reconciler{Client: apiserver.With(sm, machine, data), Children: children.Cache, Version: capi.V1Beta2, Now: func() time.Time { return now }}
+	r := &Reconciler{Client: apiserver.With(sm, machine, data), Children: children.Cache, Now: func() time.Time { return now }}
 	for _, requeue := range []time.Duration{retryInterval, 0} {
 		result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(sm)})
 		require.NoError(t, err)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -26,10 +25,8 @@ const syncTimeout = 500 * time.Millisecond
 // addHealth adds the health checks. A replica is ready when its informer caches for the management
 // cluster are synced, so that it can take over. Leadership and child clusters do not matter. It is
 // alive while no reconcile is stuck.
-func addHealth(mgr ctrl.Manager, version capi.Version, m *metrics.Metrics) error {
-	cluster := &unstructured.Unstructured{}
-	cluster.SetGroupVersionKind(version.ClusterKind())
-	for _, object := range []client.Object{&v1alpha1.ScheduledMachine{}, capi.EmptyMachine(version), cluster, &corev1.Secret{}} {
+func addHealth(mgr ctrl.Manager, m *metrics.Metrics) error {
+	for _, object := range []client.Object{&v1alpha1.ScheduledMachine{}, capi.EmptyMachine(), capi.EmptyCluster(), &corev1.Secret{}} {
 		// Without an informer that exists before the start, empty caches would count as synced.
 		if _, err := mgr.GetCache().GetInformer(context.Background(), object, cache.BlockUntilSynced(false)); err != nil {
 			return err

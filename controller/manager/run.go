@@ -141,12 +141,7 @@ func watched(namespace string) map[string]cache.Config {
 }
 
 func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, children *childcluster.Cache, counted *metrics.Metrics, o Options) error {
-	version, err := capi.Discover(mgr.GetRESTMapper())
-	if err != nil {
-		return err
-	}
-	drainRules, err := capi.Serves(mgr.GetRESTMapper(), version.DrainRuleKind())
-	if err != nil {
+	if err := capi.CheckInstalled(mgr.GetRESTMapper()); err != nil {
 		return err
 	}
 	identity, err := agentconfig.Identity(ctx, mgr.GetAPIReader())
@@ -160,19 +155,19 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, management clients, c
 	}
 	reconcilers := Wire(Parts{
 		Client: management, Live: mgr.GetAPIReader(), Consistent: management.consistent, Providers: management.providers, Children: children,
-		Version: version, DrainRules: drainRules, Identity: identity, Instance: instance, Duty: onDuty,
+		Identity: identity, Instance: instance, Duty: onDuty,
 		Events: mgr.GetEventRecorder("5spot-controller"), Metrics: counted,
 		SSH: hostprobe.SSH, ReadKey: hostprobe.ReadKey, Listens: hostprobe.Listens, SendUDP: hostprobe.SendUDP,
 	}, o)
 	connections := &childcluster.Reconciler{
-		Client: mgr.GetClient(), Cache: children, Version: version, Wrap: counted.Reconciler,
+		Client: mgr.GetClient(), Cache: children, Wrap: counted.Reconciler,
 		BeforeDisconnect: func(ctx context.Context, key childcluster.ClusterKey) {
 			if acts(mgr) {
 				reconcilers.Agents.Cleanup(ctx, key)
 			}
 		},
 	}
-	return errors.Join(addHealth(mgr, version, counted), addAll(mgr, append(reconcilers.Controllers(), connections.Controller())...))
+	return errors.Join(addHealth(mgr, counted), addAll(mgr, append(reconcilers.Controllers(), connections.Controller())...))
 }
 
 func addAll(mgr ctrl.Manager, controllers ...setup.Controller) error {

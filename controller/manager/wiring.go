@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
-	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/fleet"
@@ -32,10 +31,8 @@ type Parts struct {
 	// Providers are the informers for schedule providers.
 	Providers cache.Informers
 	Children  *childcluster.Cache
-	// Version, DrainRules and Identity describe the management cluster.
-	Version    capi.Version
-	DrainRules bool
-	Identity   types.UID
+	// Identity identifies the management cluster.
+	Identity types.UID
 	// Instance names the process in events.
 	Instance string
 	Duty     emergency.Duty
@@ -69,22 +66,22 @@ func Wire(p Parts, o Options) Reconcilers {
 	return Reconcilers{
 		Fleets: fleets,
 		Emergencies: &emergency.Reconciler{
-			Client: p.Client, Live: p.Live, Children: p.Children, Version: p.Version, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
+			Client: p.Client, Live: p.Live, Children: p.Children, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
 			Hosts: hosts, Duty: p.Duty, Instance: p.Instance, PodKillWait: o.PodKillWait, Suspended: o.SuspendEject,
 		},
 		Orphans: &orphan.Reconciler{
-			Client: p.Client, Live: p.Live, Children: p.Children, Version: p.Version, Metrics: p.Metrics, Now: time.Now, Suspended: o.SuspendEject,
+			Client: p.Client, Live: p.Live, Children: p.Children, Metrics: p.Metrics, Now: time.Now, Suspended: o.SuspendEject,
 		},
 		Machines: &scheduledmachine.Reconciler{
-			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Version: p.Version, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
-			Hosts: hosts, Fleets: fleets, DrainRules: p.DrainRules,
+			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
+			Hosts: hosts, Fleets: fleets,
 			Joins: scheduledmachine.JoinQueue{Limit: o.MaxJoins}, Providers: scheduledmachine.Providers{Informers: p.Providers},
 		},
 		Agents: &agentconfig.Reconciler{
-			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Version: p.Version, Events: p.Events,
+			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Events: p.Events,
 			Management: p.Identity, Suspended: o.SuspendEject, Wrap: p.Metrics.Reconciler,
 		},
-		Tokens: &jointoken.Reconciler{Client: p.Client, Children: p.Children, Version: p.Version, Now: time.Now},
+		Tokens: &jointoken.Reconciler{Client: p.Client, Children: p.Children, Now: time.Now},
 	}
 }
 

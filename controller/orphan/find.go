@@ -54,7 +54,7 @@ func (o *orphan) isBeingRemoved(now time.Time) bool {
 
 // findOrphans returns the lent Nodes without a Machine, with the times that they had before.
 func (r *Reconciler) findOrphans(ctx context.Context, key childcluster.ClusterKey, nodes []*childcluster.Node, before map[types.UID]*orphan) (map[types.UID]*orphan, error) {
-	machines, err := capi.ListMachines(ctx, r.Client, r.Version, key.Namespace)
+	machines, err := capi.ListMachines(ctx, r.Client, key.Namespace)
 	if err != nil {
 		return before, err
 	}
@@ -136,11 +136,11 @@ func mayStillWrite(node *childcluster.Node) bool {
 // isAbandoned reports whether no Machine claims the Node, and the Cluster exists and is not paused.
 // The Machines are read from the API server, because a new one may not be in the cache yet.
 func (r *Reconciler) isAbandoned(ctx context.Context, key childcluster.ClusterKey, node *childcluster.Node) (bool, error) {
-	cluster := capi.EmptyCluster(r.Version)
+	cluster := capi.EmptyCluster()
 	if err := r.Client.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: key.ClusterName()}, cluster); err != nil || capi.Paused(cluster) {
 		return false, client.IgnoreNotFound(err)
 	}
-	machines, err := capi.ListMachines(ctx, r.Live, r.Version, key.Namespace)
+	machines, err := capi.ListMachines(ctx, r.Live, key.Namespace)
 	if err != nil {
 		return false, fmt.Errorf("checking which Machines claim Node %s: %w", node.Name, err)
 	}

@@ -73,14 +73,14 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 		"no Cluster":              {func(f *fixture) { f.cluster.SetName("another") }, true, checkInterval},
 		"Node of another machine": {func(f *fixture) { f.node.Name, f.node.Labels = "ws-2", nil }, true, 0},
 		"claimed by another ScheduledMachine": {func(f *fixture) {
-			machine := capi.Machine(f.sm, capi.V1Beta2)
+			machine := capi.Machine(f.sm)
 			machine.SetName("ws-2")
 			machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": "ws-1"}}
 			f.others = append(f.others, machine)
 		}, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := &fixture{sm: &v1alpha1.ScheduledMachine{}, cluster: capi.EmptyCluster(capi.V1Beta2), node: &corev1.Node{}}
+			f := &fixture{sm: &v1alpha1.ScheduledMachine{}, cluster: capi.EmptyCluster(), node: &corev1.Node{}}
 			f.sm.Namespace, f.sm.Name, f.sm.Spec.ClusterName, f.sm.Status.LastScheduledTime = "team-a", "ws-1", "child", new(metav1.NewTime(now))
 			f.cluster.SetNamespace("team-a")
 			f.cluster.SetName("child")
@@ -91,7 +91,7 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 			counted, err := metrics.New(prometheus.NewRegistry(), time.Now)
 			require.NoError(t, err)
 			now := now // each case advances its own clock
-			r := &Reconciler{Client: management, Live: management, Children: children.Cache, Version: capi.V1Beta2, Metrics: counted, Now: func() time.Time { return now }}
+			r := &Reconciler{Client: management, Live: management, Children: children.Cache, Metrics: counted, Now: func() time.Time { return now }}
 
 			var result ctrl.Result
 			for range 2 { // the deletion of the Node is a watch event

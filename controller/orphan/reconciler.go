@@ -58,7 +58,6 @@ type Reconciler struct {
 	Client   client.Client
 	Live     client.Reader
 	Children *childcluster.Cache
-	Version  capi.Version
 	// Suspended keeps requests pending.
 	Suspended bool
 	Metrics   *metrics.Metrics
@@ -98,7 +97,7 @@ func (r *Reconciler) Controller() setup.Controller {
 	return setup.Controller{
 		Name:       "nodes",
 		Reconciler: r.Metrics.Reconciler("nodes", r),
-		Watches:    []setup.Watch{{Object: capi.EmptyMachine(r.Version), Handler: machineGone}},
+		Watches:    []setup.Watch{{Object: capi.EmptyMachine(), Handler: machineGone}},
 		Sources:    []source.Source{children},
 		Options: controller.Options{
 			MaxConcurrentReconciles: workers,

@@ -69,7 +69,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 // before its host moved, or "". Its Node keeps that providerID, so Cluster API would map a new Machine
 // to it.
 func (r *Reconciler) describeFormerUser(ctx context.Context, s *scope, address string) (string, error) {
-	machines, err := capi.ListMachines(ctx, r.Client, r.Version, s.sm.Namespace)
+	machines, err := capi.ListMachines(ctx, r.Client, s.sm.Namespace)
 	for i := range machines {
 		recorded, _, _ := unstructured.NestedString(machines[i].Object, "metadata", "annotations", v1alpha1.AddressAnnotation)
 		if recorded != address || machines[i].GetLabels()[capi.ClusterNameLabel] != s.sm.Spec.ClusterName {
@@ -92,7 +92,7 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 	if sameTenant && other.Status.Reclaim.Holds() {
 		return true, nil
 	}
-	machine, err := capi.GetMachine(ctx, r.Live, r.Version, key(other))
+	machine, err := capi.GetMachine(ctx, r.Live, key(other))
 	if err != nil || machine == nil {
 		return false, withoutNames(ctx, err)
 	}

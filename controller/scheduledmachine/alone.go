@@ -55,14 +55,14 @@ type standIn struct {
 func (r *Reconciler) AloneController() setup.Controller {
 	a := &alone{}
 	a.steps = &Reconciler{
-		Client: withoutStatus{r.Client}, Live: withStandIns{r.Live, &a.standIns}, Children: r.Children, Version: r.Version,
-		DrainRules: r.DrainRules, Hosts: r.Hosts, Metrics: r.Metrics, Events: r.Events, Now: r.Now,
+		Client: withoutStatus{r.Client}, Live: withStandIns{r.Live, &a.standIns}, Children: r.Children,
+		Hosts: r.Hosts, Metrics: r.Metrics, Events: r.Events, Now: r.Now,
 	}
 	return setup.Controller{
 		Name:       "alone",
 		Reconciler: r.Metrics.Reconciler("alone", a),
 		Watches: []setup.Watch{
-			{Object: capi.EmptyMachine(r.Version), Handler: &handler.EnqueueRequestForObject{}},
+			{Object: capi.EmptyMachine(), Handler: &handler.EnqueueRequestForObject{}},
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: &handler.EnqueueRequestForObject{}},
 		},
 		Options: controller.Options{
@@ -97,7 +97,7 @@ func (a *alone) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Resul
 // standInFor returns the stand-in of a Machine, or nil if it needs none.
 func (a *alone) standInFor(ctx context.Context, name types.NamespacedName) (*standIn, error) {
 	r := a.steps
-	machine := capi.EmptyMachine(r.Version)
+	machine := capi.EmptyMachine()
 	if err := r.Client.Get(ctx, name, machine, client.UnsafeDisableDeepCopy); err != nil || !capi.IsAlone(ctx, r.Client, machine) {
 		a.standIns.Delete(name)
 		return nil, client.IgnoreNotFound(err)

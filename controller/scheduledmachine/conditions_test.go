@@ -32,7 +32,7 @@ func inSchedule() *scope {
 	sm.Name, sm.Generation = "ws-1", 3
 	sm.Status.InSchedule = true
 	sm.Status.NextCleanup = ptr.To(metav1.NewTime(noon.Add(6 * time.Hour)))
-	s := &scope{sm: sm, before: sm.DeepCopy(), now: noon, cluster: capi.EmptyCluster(capi.V1Beta2)}
+	s := &scope{sm: sm, before: sm.DeepCopy(), now: noon, cluster: capi.EmptyCluster()}
 	s.setReachable(nil)
 	return s
 }
@@ -45,10 +45,7 @@ func (s *scope) withMachine(t *testing.T, status string) *scope {
 	return s
 }
 
-const (
-	provisioned = "{initialization: {bootstrapDataSecretCreated: true, infrastructureProvisioned: true}}"
-	v1beta1Done = "{bootstrapReady: true, infrastructureReady: true}"
-)
+const provisioned = "{initialization: {bootstrapDataSecretCreated: true, infrastructureProvisioned: true}}"
 
 func nodeWith(ready corev1.ConditionStatus, message string) *corev1.Node {
 	return &corev1.Node{Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: ready, Message: message}}}}
@@ -102,9 +99,9 @@ func TestConditions(t *testing.T) {
 			"no join token", kstatus.InProgressStatus},
 		{"host not set up", inSchedule().withMachine(t, "{initialization: {bootstrapDataSecretCreated: true}, conditions: [{type: InfrastructureReady, status: 'False', message: no route to host}]}"),
 			v1alpha1.PhasePending, map[string]string{"Ready": "False WaitingForInfrastructure"}, "no route to host", kstatus.InProgressStatus},
-		{"host not set up, v1beta1", inSchedule().withMachine(t, "{bootstrapReady: true}"),
+		{"host not set up, no message", inSchedule().withMachine(t, "{initialization: {bootstrapDataSecretCreated: true}}"),
 			v1alpha1.PhasePending, map[string]string{"Ready": "False WaitingForInfrastructure"}, "Waiting for the infrastructure provider to set up the host", kstatus.InProgressStatus},
-		{"no Node yet", inSchedule().withMachine(t, v1beta1Done),
+		{"no Node yet", inSchedule().withMachine(t, provisioned),
 			v1alpha1.PhasePending, map[string]string{"Ready": "False WaitingForNode"}, "Waiting for the Node to join its cluster", kstatus.InProgressStatus},
 		{"Node of the Machine gone", inSchedule().withMachine(t, provisioned).with(func(s *scope) { s.nodeGone = true }),
 			v1alpha1.PhasePending, map[string]string{"Ready": "False NodeGone"}, "no longer exists in the child cluster", kstatus.InProgressStatus},

@@ -77,7 +77,7 @@ func leaveToEmergency(_ context.Context, s *scope) (wait, error) {
 // finalize removes the finalizer when the Machine no longer exists. Before that it deletes the
 // objects of an interrupted creation.
 func (r *Reconciler) finalize(ctx context.Context, s *scope) (wait, error) {
-	left, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm))
+	left, err := capi.GetMachine(ctx, r.Live, key(s.sm))
 	if exists := left != nil && capi.OwnedBy(left, s.sm); err != nil || exists {
 		return wait{}, err
 	}

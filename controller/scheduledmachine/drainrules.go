@@ -5,17 +5,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
-	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
@@ -23,8 +21,7 @@ import (
 // synced.
 const rulesTimeout = time.Second
 
-// machineDrainRule has the fields of Cluster API's MachineDrainRule that the controller reads. They
-// are the same in v1beta1 and v1beta2.
+// machineDrainRule has the fields of Cluster API's MachineDrainRule that the controller reads.
 type machineDrainRule struct {
 	Spec struct {
 		Drain struct {
@@ -47,13 +44,10 @@ type machineDrainRule struct {
 // drainRules returns the MachineDrainRules that apply to the Machine, in the order of their names,
 // in which Cluster API evaluates them.
 func (r *Reconciler) drainRules(ctx context.Context, s *scope) ([]drain.Rule, error) {
-	if !r.DrainRules || r.rulesForbidden(ctx, s.sm.Namespace) {
-		return nil, nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, rulesTimeout)
 	defer cancel()
 	list := &unstructured.UnstructuredList{}
-	list.SetGroupVersionKind(r.Version.DrainRuleKind())
+	list.SetGroupVersionKind(capi.Kind("MachineDrainRule"))
 	if err := r.Client.List(ctx, list, client.InNamespace(s.sm.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("listing MachineDrainRules in %s: %w", s.sm.Namespace, err)
 	}
@@ -69,27 +63,6 @@ func (r *Reconciler) drainRules(ctx context.Context, s *scope) ([]drain.Rule, er
 		}
 	}
 	return rules, nil
-}
-
-// rulesRight is what the controller knows about its right to read MachineDrainRules.
-type rulesRight struct{ granted, warned atomic.Bool }
-
-// rulesForbidden reports whether the controller may not read MachineDrainRules, as with the
-// ClusterRole of an earlier version. Their informer would then never sync, so the API server is read
-// directly until it has allowed that once.
-func (r *Reconciler) rulesForbidden(ctx context.Context, namespace string) bool {
-	if r.rulesRight.granted.Load() {
-		return false
-	}
-	list := &unstructured.UnstructuredList{}
-	list.SetGroupVersionKind(r.Version.DrainRuleKind())
-	err := r.Live.List(ctx, list, client.InNamespace(namespace))
-	r.rulesRight.granted.Store(err == nil)
-	forbidden := apierrors.IsForbidden(err)
-	if forbidden && !r.rulesRight.warned.Swap(true) {
-		ctrl.LoggerFrom(ctx).Error(err, "Drains ignore MachineDrainRules; apply the ClusterRole of this version")
-	}
-	return forbidden
 }
 
 func (s *scope) clusterLabels() labels.Set {

@@ -21,7 +21,7 @@ func drainRule(t *testing.T, name, spec string) *unstructured.Unstructured {
 	t.Helper()
 	rule := &unstructured.Unstructured{}
 	require.NoError(t, yaml.Unmarshal([]byte("spec: "+spec), &rule.Object))
-	rule.SetGroupVersionKind(capi.V1Beta2.DrainRuleKind())
+	rule.SetGroupVersionKind(capi.Kind("MachineDrainRule"))
 	rule.SetNamespace("team-a")
 	rule.SetName(name)
 	return rule
@@ -75,10 +75,9 @@ func TestDecodeDrainRule_BehaviorAndPods(t *testing.T) {
 }
 
 // leaves ends the schedule of a machine with one pod, and reports whether the pod was not evicted.
-func leaves(t *testing.T, served bool, rules ...*unstructured.Unstructured) (d *fixture, kept bool) {
+func leaves(t *testing.T, rules ...*unstructured.Unstructured) (d *fixture, kept bool) {
 	t.Helper()
 	d = newFixture(t, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.GracefulShutdownTimeout = "0s" })
-	d.reconciler.DrainRules = served
 	d.reconcile()
 	d.join()
 	for _, rule := range rules {
@@ -96,17 +95,15 @@ func leaves(t *testing.T, served bool, rules ...*unstructured.Unstructured) (d *
 func TestDrain_FollowsMachineDrainRules(t *testing.T) {
 	skip := drainRule(t, "b", "{drain: {behavior: Skip}}")
 	for name, tt := range map[string]struct {
-		served bool
-		rules  []*unstructured.Unstructured
-		kept   bool
+		rules []*unstructured.Unstructured
+		kept  bool
 	}{
-		"no rule":                        {true, nil, false},
-		"skip":                           {true, []*unstructured.Unstructured{skip}, true},
-		"the first rule by name applies": {true, []*unstructured.Unstructured{skip, drainRule(t, "a", "{drain: {behavior: Drain}}")}, false},
-		"kind that is not served":        {false, []*unstructured.Unstructured{skip}, false},
+		"no rule":                        {nil, false},
+		"skip":                           {[]*unstructured.Unstructured{skip}, true},
+		"the first rule by name applies": {[]*unstructured.Unstructured{skip, drainRule(t, "a", "{drain: {behavior: Drain}}")}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d, kept := leaves(t, tt.served, tt.rules...)
+			d, kept := leaves(t, tt.rules...)
 			require.Equal(t, tt.kept, kept)
 			require.Nil(t, d.machine())
 		})
@@ -114,7 +111,7 @@ func TestDrain_FollowsMachineDrainRules(t *testing.T) {
 }
 
 func TestDrain_ReportsInvalidRule(t *testing.T) {
-	d, kept := leaves(t, true, drainRule(t, "a", "{drain: {behavior: Dance}}"))
+	d, kept := leaves(t, drainRule(t, "a", "{drain: {behavior: Dance}}"))
 	require.True(t, kept)
 	require.NotNil(t, d.machine())
 	waiting := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionShuttingDown)

@@ -39,7 +39,7 @@ func (r *Reconciler) deleteMachineOfOtherHost(ctx context.Context, s *scope) (wa
 		return wait{}, nil
 	}
 	return wait{message: "The host has another SSH host key, so the Machine is created again"},
-		capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID())
+		capi.DeleteMachine(ctx, r.Client, key(s.sm), s.machine.GetUID())
 }
 
 // recordHostKey copies the key from a Machine whose host has joined, unless the ScheduledMachine has a

@@ -27,7 +27,7 @@ func TestJoinBan_WithdrawsOnlyAMachineThatCanBeRemovedAndHasNotJoined(t *testing
 		}, false},
 	} {
 		s := newScope(newFixture(t).stored(), monday)
-		s.cluster, s.machine = capi.EmptyCluster(capi.V1Beta2), capi.EmptyMachine(capi.V1Beta2)
+		s.cluster, s.machine = capi.EmptyCluster(), capi.EmptyMachine()
 		tt.change(s)
 		require.Equal(t, tt.withdrawn, s.facts().withdrawn, name)
 	}

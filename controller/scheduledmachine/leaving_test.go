@@ -34,10 +34,10 @@ func shuttingDown(t *testing.T, later time.Duration) *scope {
 	sm.Spec.GracefulShutdownTimeout, sm.Spec.NodeDrainTimeout = "5m", "10m"
 	sm.Spec.BootstrapSpec.Kind, sm.Spec.InfrastructureSpec.Kind = "K0sWorkerConfig", "RemoteMachine"
 	s := &scope{sm: sm, before: sm.DeepCopy(), now: dusk.Add(later), childErr: errors.New("it does not answer")}
-	s.machine = capi.Machine(sm, capi.V1Beta2)
+	s.machine = capi.Machine(sm)
 	s.machine.SetUID("m-1")
 	require.NoError(t, unstructured.SetNestedField(s.machine.Object, "ws-1", "status", "nodeRef", "name"))
-	s.cluster = capi.EmptyCluster(capi.V1Beta2)
+	s.cluster = capi.EmptyCluster()
 	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk)}
 	return s
 }

@@ -61,7 +61,7 @@ func (r *Reconciler) migrateAll(ctx context.Context, s *scope) error {
 // ScheduledMachine under another name. A second Machine would join the same host twice. The
 // existing one cannot be managed, because Nodes are assigned to ScheduledMachines by name.
 func (r *Reconciler) rejectOtherName(ctx context.Context, s *scope) error {
-	all, err := capi.ListMachines(ctx, r.Client, r.Version, s.sm.Namespace)
+	all, err := capi.ListMachines(ctx, r.Client, s.sm.Namespace)
 	if err != nil {
 		return err
 	}

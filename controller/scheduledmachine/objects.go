@@ -39,7 +39,7 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 	}
 	capi.RecordSpec(bootstrap)
 	capi.RecordSpec(infrastructure)
-	machine := capi.Machine(s.sm, r.Version)
+	machine := capi.Machine(s.sm)
 	record := labels.Set{
 		v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm),
 		v1alpha1.HostKeyAnnotation: s.host.Proven.String(), v1alpha1.KubeletPortAnnotation: hostprobe.KubeletPort(s.sm),
@@ -101,7 +101,7 @@ func (r *Reconciler) keepOrReplace(ctx context.Context, s *scope, there, object 
 	case owner == nil && capi.Outdated(there, object):
 		return r.replace(ctx, s, there, object)
 	case owner != nil && owner.Kind == "Machine" && owner.Name == s.sm.Name:
-		machine, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm))
+		machine, err := capi.GetMachine(ctx, r.Live, key(s.sm))
 		if inUse := machine != nil && machine.GetUID() == owner.UID; err != nil || inUse {
 			return creatingMessage, err // another replica has created the Machine in the meantime
 		}

@@ -51,7 +51,7 @@ func (s *scope) hasReadyNode() bool { return s.node != nil && s.node.Ready }
 
 // readCluster reads the Cluster that the machine is lent to.
 func (r *Reconciler) readCluster(ctx context.Context, s *scope) (wait, error) {
-	cluster, err := capi.GetCluster(ctx, r.Client, r.Version, s.sm)
+	cluster, err := capi.GetCluster(ctx, r.Client, s.sm)
 	s.cluster = cluster
 	return wait{}, err
 }
@@ -59,7 +59,7 @@ func (r *Reconciler) readCluster(ctx context.Context, s *scope) (wait, error) {
 // readMachine reads the Machine with the ScheduledMachine's name. A Machine that does not belong to
 // the ScheduledMachine is never changed.
 func (r *Reconciler) readMachine(ctx context.Context, s *scope) (wait, error) {
-	found, err := capi.GetMachine(ctx, r.Client, r.Version, key(s.sm))
+	found, err := capi.GetMachine(ctx, r.Client, key(s.sm))
 	switch {
 	case err != nil:
 		return wait{}, err
@@ -100,7 +100,7 @@ func (r *Reconciler) readNode(ctx context.Context, s *scope) (_ wait, err error)
 	s.child, s.childErr = r.Children.Get(childcluster.Key(s.sm))
 	s.setReachable(s.childErr)
 	if s.machine != nil {
-		if s.identity, err = capi.ReadIdentity(ctx, r.Client, r.Version, s.sm, s.machine); err != nil {
+		if s.identity, err = capi.ReadIdentity(ctx, r.Client, s.sm, s.machine); err != nil {
 			return wait{}, err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 func (d *fixture) pause(paused bool) {
 	d.t.Helper()
-	cluster, err := capi.GetCluster(d.t.Context(), d.management, capi.V1Beta2, d.stored())
+	cluster, err := capi.GetCluster(d.t.Context(), d.management, d.stored())
 	require.NoError(d.t, err)
 	require.NoError(d.t, unstructured.SetNestedField(cluster.Object, paused, "spec", "paused"))
 	require.NoError(d.t, d.management.Update(d.t.Context(), cluster))

@@ -60,7 +60,7 @@ func newFixture(t *testing.T, changes ...func(*v1alpha1.ScheduledMachine)) *fixt
 	for _, change := range changes {
 		change(sm)
 	}
-	cluster := capi.EmptyCluster(capi.V1Beta2)
+	cluster := capi.EmptyCluster()
 	cluster.SetNamespace("team-a")
 	cluster.SetName("child")
 	d := &fixture{t: t, now: monday, management: apiserver.With(sm, cluster), recorder: events.NewFakeRecorder(100), name: client.ObjectKeyFromObject(sm)}
@@ -74,7 +74,7 @@ func newFixture(t *testing.T, changes ...func(*v1alpha1.ScheduledMachine)) *fixt
 			d.writes = append(d.writes, write)
 			return run()
 		}),
-		Live: d.management, Fleets: &fleet.Reconciler{}, Children: children.Cache, Version: capi.V1Beta2, Metrics: counted, Events: d.recorder, Now: func() time.Time { return d.now },
+		Live: d.management, Fleets: &fleet.Reconciler{}, Children: children.Cache, Metrics: counted, Events: d.recorder, Now: func() time.Time { return d.now },
 		Hosts: hostprobe.Hosts{Live: d.management, Probe: func(_ context.Context, address string) bool {
 			require.Equal(t, "10.0.0.1:22", address)
 			return d.up
@@ -99,7 +99,7 @@ func (d *fixture) stored() *v1alpha1.ScheduledMachine {
 
 func (d *fixture) machine() *unstructured.Unstructured {
 	d.t.Helper()
-	machine, err := capi.GetMachine(d.t.Context(), d.management, capi.V1Beta2, d.name)
+	machine, err := capi.GetMachine(d.t.Context(), d.management, d.name)
 	require.NoError(d.t, err)
 	return machine
 }

@@ -55,11 +55,6 @@ type Reconciler struct {
 	Providers Providers
 	// Children are the connections to the child clusters.
 	Children *childcluster.Cache
-	// Version is the version of the Machines that the management cluster serves.
-	Version capi.Version
-	// DrainRules reports whether the management cluster serves MachineDrainRules.
-	DrainRules bool
-	rulesRight rulesRight
 	// Hosts checks whether a host is up before its Machine is created or deleted.
 	Hosts hostprobe.Hosts
 	// Fleets decides what happens to machines that do not work.
@@ -88,8 +83,8 @@ func (r *Reconciler) Controller() setup.Controller {
 		Reconciler: r.Metrics.Reconciler("scheduledmachine", reconcile.Func(r.reconcileLatest)),
 		Watches: []setup.Watch{
 			{Object: &v1alpha1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
-			{Object: capi.EmptyMachine(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(r.affectedMachines)},
-			{Object: capi.EmptyCluster(r.Version), Handler: handler.EnqueueRequestsFromMapFunc(r.machinesOfCluster), Predicates: []predicate.Predicate{
+			{Object: capi.EmptyMachine(), Handler: handler.EnqueueRequestsFromMapFunc(r.affectedMachines)},
+			{Object: capi.EmptyCluster(), Handler: handler.EnqueueRequestsFromMapFunc(r.machinesOfCluster), Predicates: []predicate.Predicate{
 				predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}),
 			}},
 		},
@@ -124,8 +119,7 @@ func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Objec
 }
 
 // Released controllers need the verb update, during a rollout and after a rollback.
-// +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines,verbs=get;list;watch;update;patch
-// +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines/status,verbs=update
+// +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines,verbs=get;list;watch;patch
 // +kubebuilder:rbac:groups=cluster.x-k8s.io,resources=machines,verbs=get;list;watch;create;patch;delete
 // +kubebuilder:rbac:groups=cluster.x-k8s.io,resources=clusters,verbs=list;watch
 // +kubebuilder:rbac:groups=bootstrap.cluster.x-k8s.io,resources=k0sworkerconfigs,verbs=get;create;patch;delete
@@ -223,7 +217,7 @@ func (r *Reconciler) affectedMachines(ctx context.Context, changed client.Object
 	if !claimed || node == object.GetName() {
 		return requests
 	}
-	all, _ := capi.ListMachines(ctx, r.Client, r.Version, object.GetNamespace()) // a synced cache does not fail
+	all, _ := capi.ListMachines(ctx, r.Client, object.GetNamespace()) // a synced cache does not fail
 	for i := range all {
 		if other, _ := capi.NodeRef(&all[i]); other == node {
 			requests = append(requests, capi.MachineOwner(ctx, &all[i])...)

@@ -28,7 +28,7 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) (wait, error) 
 	if err != nil || !same {
 		return wait{}, err
 	}
-	if err := capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID()); err != nil {
+	if err := capi.DeleteMachine(ctx, r.Client, key(s.sm), s.machine.GetUID()); err != nil {
 		return wait{}, err
 	}
 	ctrl.LoggerFrom(ctx).Info("Machine deleted")
@@ -66,7 +66,7 @@ func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait,
 		return wait{until: away.until}, err
 	}
 	ctrl.LoggerFrom(ctx).Info("Creating the Machine again before its host has joined", "cause", cause)
-	return wait{message: cause + ", so the Machine is created again"}, capi.DeleteMachine(ctx, r.Client, r.Version, key(s.sm), s.machine.GetUID())
+	return wait{message: cause + ", so the Machine is created again"}, capi.DeleteMachine(ctx, r.Client, key(s.sm), s.machine.GetUID())
 }
 
 // joinSpecChanged reports whether a new Machine would join in another way. A Machine without a record

@@ -32,7 +32,7 @@ func (r *Reconciler) readProviderQueue(ctx context.Context, s *scope) (wait, err
 	if s.state() != joining || s.machineAge() < setUpTimeout || s.joinFailure() != "" || !k0smotron.GetsJoinCheck(s.sm) {
 		return wait{}, nil
 	}
-	all, err := capi.ListMachines(ctx, r.Client, r.Version, metav1.NamespaceAll)
+	all, err := capi.ListMachines(ctx, r.Client, metav1.NamespaceAll)
 	for i := range all {
 		isLater := all[i].GetCreationTimestamp().After(s.machine.GetCreationTimestamp().Time)
 		if !isLater && s.now.Sub(setUpAt(&all[i])) < setUpTimeout {

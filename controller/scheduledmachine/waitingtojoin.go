@@ -45,7 +45,7 @@ func (r *Reconciler) leaveJoinQueue(s *scope) {
 // createMachine creates the objects if the API server has no Machine (see the package comment), and the
 // host answers, is not in use, and has its turn.
 func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) {
-	if taken, err := capi.GetMachine(ctx, r.Live, r.Version, key(s.sm)); err != nil || taken != nil {
+	if taken, err := capi.GetMachine(ctx, r.Live, key(s.sm)); err != nil || taken != nil {
 		return wait{message: creatingMessage, inJoinQueue: true}, err // the Machine is not in the cache yet
 	}
 	if err := s.templateFault(); err != nil {

@@ -24,7 +24,7 @@ func TestWaitingToJoin_ReportsStateOfCluster(t *testing.T) {
 		},
 	} {
 		d := newFixture(t)
-		cluster, err := capi.GetCluster(t.Context(), d.management, capi.V1Beta2, d.stored())
+		cluster, err := capi.GetCluster(t.Context(), d.management, d.stored())
 		require.NoError(t, err)
 		change(d, cluster)
 		d.reconcile()

@@ -52,7 +52,7 @@ func TestMigration_OfMachineOfRustVersion(t *testing.T) {
 	sm.Spec.ClusterName = "old"
 	create(t, l, sm)
 	awaitPhase(t, l, sm, v1alpha1.PhasePending) // without the Cluster, the controller creates no Machine
-	machine := capi.Machine(sm, capi.V1Beta2)
+	machine := capi.Machine(sm)
 	for _, object := range append(providerObjects(t, sm), machine) {
 		object.SetAnnotations(nil)
 		object.SetLabels(nil)

@@ -93,9 +93,7 @@ func podsOf(t *testing.T, l *testenv.Environment, node string) []corev1.Pod {
 // machineOf returns the Machine with that name, or nil.
 func machineOf(t *testing.T, l *testenv.Environment, name string) *unstructured.Unstructured {
 	t.Helper()
-	mapping, err := l.Admin.RESTMapper().RESTMapping(capi.V1Beta2.MachineKind().GroupKind())
-	require.NoError(t, err)
-	found, err := capi.GetMachine(context.Background(), l.Admin, capi.Version(mapping.GroupVersionKind.Version), types.NamespacedName{Namespace: testenv.Namespace, Name: name})
+	found, err := capi.GetMachine(context.Background(), l.Admin, types.NamespacedName{Namespace: testenv.Namespace, Name: name})
 	require.NoError(t, err)
 	return found
 }

@@ -127,7 +127,7 @@ func joinAsBefore(t *testing.T, u *unstructured.Unstructured, rust bool) *unstru
 	t.Helper()
 	sm := &v1alpha1.ScheduledMachine{}
 	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, sm))
-	machine := capi.Machine(sm, capi.V1Beta2)
+	machine := capi.Machine(sm)
 	if rust {
 		machine.SetAnnotations(nil)
 		machine.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(u, u.GroupVersionKind())})

@@ -22,8 +22,7 @@ import (
 // requireUsedPermissions returns an error if the controller's roles have permissions that no
 // controller of this version used in this test run.
 func requireUsedPermissions(ctx context.Context, l *testenv.Environment) error {
-	// Released controllers need these during a rollout or after a rollback.
-	used := map[string]bool{"update 5spot.finos.org/scheduledmachines": true, "update 5spot.finos.org/scheduledmachines/status": true}
+	used := map[string]bool{}
 	var cluster rbacv1.ClusterRole
 	var own rbacv1.Role
 	err := errors.Join(

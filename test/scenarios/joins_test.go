@@ -41,7 +41,7 @@ func TestAddress_StaysWithItsOwnerAfterAReclaim(t *testing.T) {
 }
 
 func addCluster(t *testing.T, w *sim.World, namespace string) {
-	cluster := capi.EmptyCluster(capi.V1Beta2)
+	cluster := capi.EmptyCluster()
 	cluster.SetNamespace(namespace)
 	cluster.SetName(sim.ClusterName)
 	require.NoError(t, w.Management.Create(t.Context(), cluster))
@@ -82,7 +82,7 @@ func TestAddress_IsNotBlockedByATenantThatWasNeverOnTheHost(t *testing.T) {
 		remote, err := capi.InfrastructureOf(other, nil)
 		require.NoError(t, err)
 		provisioned := client.RawPatch(types.MergePatchType, []byte(`{"status":{"initialization":{"infrastructureProvisioned":true}}}`))
-		require.NoError(t, d.w.Management.Status().Patch(t.Context(), capi.Machine(other, capi.V1Beta2), provisioned))
+		require.NoError(t, d.w.Management.Status().Patch(t.Context(), capi.Machine(other), provisioned))
 		d.patch(d.w.Management, remote, `{"spec":{"address":"ws-1"}}`)
 		d.patch(d.w.Management, other, `{"spec":{"infrastructureSpec":{"spec":{"address":"ws-1"}}}}`)
 		d.add("").AwaitLent(10 * time.Minute)

@@ -60,7 +60,7 @@ func TestSlowJoin_ThatHangsIsReportedAfterTheQueueHasEnded(t *testing.T) {
 
 func TestSlowJoin_WaitsForTheQueueOfOtherNamespaces(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
-		ahead := capi.EmptyMachine(capi.V1Beta2)
+		ahead := capi.EmptyMachine()
 		ahead.SetNamespace("team-b")
 		ahead.SetName("ws-2")
 		ahead.SetLabels(d.other("ws-2").lend("").Machine().GetLabels())

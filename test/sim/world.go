@@ -90,8 +90,8 @@ type World struct {
 }
 
 // Kinds of the simulated objects.
-func machineKind() schema.GroupKind { return capi.V1Beta2.MachineKind().GroupKind() }
-func clusterKind() schema.GroupKind { return capi.V1Beta2.ClusterKind().GroupKind() }
+func machineKind() schema.GroupKind { return capi.Kind("Machine").GroupKind() }
+func clusterKind() schema.GroupKind { return capi.Kind("Cluster").GroupKind() }
 func remoteMachineKind() schema.GroupKind {
 	return schema.GroupKind{Group: "infrastructure.cluster.x-k8s.io", Kind: "RemoteMachine"}
 }
@@ -122,7 +122,7 @@ func newWorld(t *testing.T, o Options) *World {
 	w.Management, w.Child = apiserver.NewClient(w.management, apiserver.Direct()), apiserver.NewClient(w.child, apiserver.Direct())
 	w.capi, w.k0smotron, w.scheduler, w.faults = newClusterAPI(w), newK0smotron(w), newScheduler(w), &faults{w: w, lags: map[string]time.Duration{}}
 	cluster := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{}}}
-	cluster.SetGroupVersionKind(capi.V1Beta2.ClusterKind())
+	cluster.SetGroupVersionKind(capi.Kind("Cluster"))
 	cluster.SetNamespace(Namespace)
 	cluster.SetName(ClusterName)
 	require.NoError(t, w.Management.Create(t.Context(), cluster))

@@ -69,7 +69,7 @@ func TestMachine_StillBelongsToItsScheduledMachine(t *testing.T) {
 			require.Equal(t, before != now, k0smotron.JoinCheckOutdated(sm, machine))
 			require.Contains(t, check, before)
 		}
-		require.Subset(t, machine.GetLabels(), capi.Machine(sm, capi.V1Beta2).GetLabels())
+		require.Subset(t, machine.GetLabels(), capi.Machine(sm).GetLabels())
 		require.True(t, capi.OwnedBy(machine, sm))
 
 		bootstrap, err := capi.Bootstrap(sm)

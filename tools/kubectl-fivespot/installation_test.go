@@ -80,7 +80,7 @@ func (i *installation) lend(t *testing.T, name string) {
 	require.NoError(t, i.Admin.Create(t.Context(), sm))
 	bootstrap, err := capi.Bootstrap(sm)
 	require.NoError(t, err)
-	m := capi.Machine(sm, capi.V1Beta2)
+	m := capi.Machine(sm)
 	m.SetAnnotations(labels.Merge(m.GetAnnotations(), labels.Set{v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(sm)}))
 	require.NoError(t, i.Admin.Create(t.Context(), bootstrap))
 	require.NoError(t, i.Admin.Create(t.Context(), m))

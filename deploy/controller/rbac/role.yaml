@@ -1,5 +1,5 @@
 # Permissions of the controller on the management cluster. They are generated from the markers in
-# the code that needs them, and the tests use every verb but update, which earlier controllers need.
+# the code that needs them, and the tests use every verb.
 #
 # These permissions include more than they seem to. RBAC cannot restrict Secrets by type, so list
 # and watch on secrets give access to every Secret in every namespace, although the controller only
@@ -41,7 +41,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - 5spot.finos.org
@@ -49,7 +48,6 @@ rules:
   - scheduledmachines/status
   verbs:
   - patch
-  - update
 - apiGroups:
   - bootstrap.cluster.x-k8s.io
   resources:

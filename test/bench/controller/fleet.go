@@ -59,14 +59,14 @@ func scheduledMachineOf(l lent) *v1alpha1.ScheduledMachine {
 }
 
 func machineOf(l lent) *unstructured.Unstructured {
-	machine := capi.Machine(scheduledMachineOf(l), capi.V1Beta2)
+	machine := capi.Machine(scheduledMachineOf(l))
 	machine.SetOwnerReferences(nil)
 	return machine
 }
 
 func machineList() *unstructured.UnstructuredList {
 	list := &unstructured.UnstructuredList{}
-	list.SetGroupVersionKind(capi.V1Beta2.MachineKind().GroupVersion().WithKind("MachineList"))
+	list.SetGroupVersionKind(capi.Kind("MachineList"))
 	return list
 }
 

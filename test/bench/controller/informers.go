@@ -32,7 +32,7 @@ func (f fleet) startInformers() int {
 // dot when the caches are filled.
 func runInformers(b report.Bench, management string, children []string) {
 	b.OK(v1alpha1.AddToScheme(scheme.Scheme))
-	inform(b, management, &v1alpha1.ScheduledMachine{}, capi.EmptyMachine(capi.V1Beta2), capi.EmptyCluster(capi.V1Beta2), &corev1.Secret{})
+	inform(b, management, &v1alpha1.ScheduledMachine{}, capi.EmptyMachine(), capi.EmptyCluster(), &corev1.Secret{})
 	for _, child := range children {
 		inform(b, child, &corev1.Node{}, &corev1.Namespace{}, &corev1.ConfigMap{})
 	}

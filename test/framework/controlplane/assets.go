@@ -33,7 +33,7 @@ func Root() string {
 	return "."
 }
 
-// Build builds a static binary of a program of the repository, such as ./agent, at path. Its version
+// Build builds a static binary of a program of the repository, such as ./demo, at path. Its version
 // is "test".
 func Build(ctx context.Context, path, source string) error {
 	const flags = "-ldflags=-s -w -X 5spot.finos.org/node-reclaim/internal/version.version=test"

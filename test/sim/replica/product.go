@@ -6,7 +6,6 @@ import (
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/manager"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -35,7 +34,7 @@ func (r *Replica) product() []setup.Controller {
 	r.written = &written{Reader: r.management, versions: map[client.ObjectKey]string{}, changed: make(chan struct{})}
 	reconcilers := manager.Wire(manager.Parts{
 		Client: cachedClient{r.written.record(live), r.management}, Live: live, Consistent: r.written, Providers: &r.providers,
-		Children: r.children.Cache, Version: capi.V1Beta2, DrainRules: true, Identity: "management", Instance: "simulated",
+		Children: r.children.Cache, Identity: "management", Instance: "simulated",
 		Events: r.Events, Metrics: counted, SSH: r.Probe, ReadKey: r.ReadKey, Listens: r.Probe, SendUDP: r.Send,
 	}, options)
 	if r.Plant != nil {

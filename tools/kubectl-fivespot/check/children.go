@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -38,13 +37,9 @@ type child struct {
 }
 
 func (c *Checker) listOfCAPI(ctx context.Context, kind string) ([]unstructured.Unstructured, error) {
-	version, err := capi.Discover(c.Client.RESTMapper())
-	if err != nil {
-		return nil, err
-	}
 	list := &unstructured.UnstructuredList{}
-	list.SetGroupVersionKind(schema.GroupVersionKind{Group: capi.Group, Version: string(version), Kind: kind + "List"})
-	err = c.Client.List(ctx, list, client.InNamespace(c.Namespace))
+	list.SetGroupVersionKind(capi.Kind(kind + "List"))
+	err := c.Client.List(ctx, list, client.InNamespace(c.Namespace))
 	return list.Items, err
 }
 

@@ -36,9 +36,9 @@ const (
 
 func (c *Checker) providers() []Finding {
 	const install = "clusterctl init --bootstrap k0sproject-k0smotron --control-plane k0sproject-k0smotron --infrastructure k0sproject-k0smotron"
-	version, err := capi.Discover(c.Client.RESTMapper())
+	err := capi.CheckInstalled(c.Client.RESTMapper())
 	if meta.IsNoMatchError(err) {
-		return failure("Cluster API is not installed, or this is not the management cluster", install)
+		return failure("Cluster API 1.11 or later is not installed, or this is not the management cluster", install)
 	} else if err != nil {
 		return unreadable("the kinds of Cluster API", err)
 	}
@@ -47,7 +47,7 @@ func (c *Checker) providers() []Finding {
 	if bootstrapErr != nil || err != nil {
 		return warning("k0smotron's K0sWorkerConfig or RemoteMachine is not served", "unless you use other providers: "+install)
 	}
-	return ok(fmt.Sprintf("Cluster API %s, k0smotron %s", version, remote.GroupVersionKind.Version))
+	return ok(fmt.Sprintf("Cluster API %s, k0smotron %s", capi.Version, remote.GroupVersionKind.Version))
 }
 
 // crd also reports whether this 5-Spot is installed, in any release.

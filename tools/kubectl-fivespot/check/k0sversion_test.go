@@ -52,7 +52,7 @@ func TestK0sVersion(t *testing.T) {
 }
 
 func TestK0sVersions_ComparesEachMachineWithItsOwnCluster(t *testing.T) {
-	clusterKind := capi.V1Beta2.ClusterKind()
+	clusterKind := capi.Kind("Cluster")
 	planeKind := schema.GroupVersionKind{Group: "controlplane.cluster.x-k8s.io", Version: "v1beta2", Kind: "K0smotronControlPlane"}
 	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{planeKind.GroupVersion()})
 	mapper.Add(planeKind, meta.RESTScopeNamespace)

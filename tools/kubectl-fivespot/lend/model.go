@@ -149,12 +149,11 @@ func (m Model) remove(paths ...string) {
 // Discover sets the cluster, if the model has none, to the only one of the namespace, and the version
 // of k0s to that of its control plane.
 func (m Model) Discover(ctx context.Context, c client.Client, namespace string) error {
-	version, err := capi.Discover(c.RESTMapper())
-	if err != nil {
+	if err := capi.CheckInstalled(c.RESTMapper()); err != nil {
 		return err
 	}
 	clusters := &unstructured.UnstructuredList{}
-	clusters.SetGroupVersionKind(schema.GroupVersionKind{Group: capi.Group, Version: string(version), Kind: "ClusterList"})
+	clusters.SetGroupVersionKind(capi.Kind("ClusterList"))
 	if err := c.List(ctx, clusters, client.InNamespace(namespace)); err != nil {
 		return fmt.Errorf("%w; give --cluster-name and --k0s-version", err)
 	}
@@ -182,11 +181,7 @@ func (m Model) Discover(ctx context.Context, c client.Client, namespace string) 
 // ClusterVersion returns the release of k0s that the control plane of a Cluster specifies, or "" if that
 // cannot be read.
 func ClusterVersion(ctx context.Context, c client.Client, key client.ObjectKey) string {
-	version, err := capi.Discover(c.RESTMapper())
-	if err != nil {
-		return ""
-	}
-	cluster := capi.EmptyCluster(version)
+	cluster := capi.EmptyCluster()
 	if c.Get(ctx, key, cluster) != nil {
 		return ""
 	}
@@ -194,8 +189,7 @@ func ClusterVersion(ctx context.Context, c client.Client, key client.ObjectKey) 
 }
 
 func controlPlaneVersion(ctx context.Context, c client.Client, cluster Model) string {
-	group, _, _ := strings.Cut(cluster.Field("controlPlaneRef.apiGroup")+cluster.Field("controlPlaneRef.apiVersion"), "/")
-	mapping, err := c.RESTMapper().RESTMapping(schema.GroupKind{Group: group, Kind: cluster.Field("controlPlaneRef.kind")})
+	mapping, err := c.RESTMapper().RESTMapping(schema.GroupKind{Group: cluster.Field("controlPlaneRef.apiGroup"), Kind: cluster.Field("controlPlaneRef.kind")})
 	if err != nil {
 		return ""
 	}
