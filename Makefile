@@ -148,7 +148,7 @@ test-demo: ## Run the demo with the agent and with the shell tool
 	@hack/test-demo.sh
 
 .PHONY: test-bash
-test-bash: tmpdir controlplane ## Run the bats tests with bash 4.4 and 5.1; needs micromamba, mamba or conda
+test-bash: tmpdir controlplane ## Run the bats tests with bash 4.4; needs micromamba, mamba or conda
 	@hack/quick.sh hack/test-bash.sh
 
 .PHONY: test-settings
