@@ -45,7 +45,8 @@ func TestMigration_KeepsSpecsAndMachines(t *testing.T) {
 		build controller admission/management >install-management.yaml
 		build node-agent admission/child >install-child.yaml
 		kubectl apply --server-side -k "$ROOT/deploy/schedules"; kubectl create secret generic limited --from-file=config
-		kubectl --kubeconfig child.kubeconfig apply --server-side -f install-child.yaml; `+documented(t, "../SECURITY.md", "Another kubeconfig"))
+		kubectl --kubeconfig child.kubeconfig apply --server-side -f install-child.yaml`)
+	grantDocumentedRoles(t)
 	require.NoError(t, shared.Management.AwaitCRDs(t.Context()))
 	createObject(t, object(t, providers, "TimeBasedSpotSchedule", "always", "spec: {"+always+"}"))
 	t.Run("this version", testThisVersion)

@@ -19,17 +19,13 @@ func TestProtection_SmallestManifestJoinsWithTheLimitedKubeconfig(t *testing.T) 
 	writeFile(t, "child.kubeconfig", string(shared.Child.Kubeconfig))
 	writeFile(t, "config", string(kubeconfigOf(t, shared.Child, "5spot")))
 	sh(t, "kubectl create secret generic protection --from-file=config\n"+
-		child+"create namespace 5spot-system --dry-run=client -o yaml | "+child+"apply --server-side -f -\n"+
-		documented(t, "../SECURITY.md", "Another kubeconfig")+
-		child+"delete clusterrolebinding 5spot-policies\n"+
+		child+"create namespace 5spot-system --dry-run=client -o yaml | "+child+"apply --server-side -f -")
+	grantDocumentedRoles(t)
+	sh(t, child+"delete clusterrolebinding 5spot-policies\n"+
 		child+"get validatingadmissionpolicybinding service-addresses.5spot.finos.org -o yaml >binding.yaml\n"+
 		child+"delete -f binding.yaml")
 	restore := "sed -i '/^  resourceVersion:/d; /^  uid:/d' binding.yaml; " + child + "apply --server-side -f binding.yaml"
-	t.Cleanup(func() {
-		sh(t, restore+"\n"+child+"get -A clusterroles,clusterrolebindings,rolebindings -o json | "+
-			`jq '.items[] | select(.metadata.name | test("^5spot-(nodes|pods|evictions|namespaces|agents|policies|installer|profiles|tokens|check)$"))' | `+
-			child+"delete -f -")
-	})
+	t.Cleanup(func() { sh(t, restore) })
 	startController(t, account)
 
 	sm := testenv.ScheduledMachine("protected", "127.1.9.1", "java")
@@ -49,4 +45,16 @@ func TestProtection_SmallestManifestJoinsWithTheLimitedKubeconfig(t *testing.T) 
 	require.Empty(t, read(t, shared, sm).Spec.HostIsolation, "the default is not stored")
 	patchSpec(t, shared, sm, `{"killSwitch":true}`)
 	sh(t, "kubectl delete sm protected"+waitFlag)
+}
+
+// grantDocumentedRoles gives the user 5spot the manual's permissions in the child, until the test ends.
+func grantDocumentedRoles(t *testing.T) {
+	t.Helper()
+	const child = "kubectl --kubeconfig child.kubeconfig "
+	t.Cleanup(func() {
+		sh(t, child+"get -A clusterroles,clusterrolebindings,rolebindings -o json | "+
+			`jq '.items[] | select(.metadata.name | test("^5spot-(nodes|pods|evictions|namespaces|agents|policies|installer|profiles|tokens|check)$"))' | `+
+			child+"delete -f -")
+	})
+	sh(t, documented(t, "../SECURITY.md", "Another kubeconfig"))
 }

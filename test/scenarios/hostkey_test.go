@@ -75,7 +75,7 @@ func TestHostKey_RemovesAMachineThatHasNotJoined(t *testing.T) {
 
 // During the first minutes of a join, only the waking probes the host, after the steps of the state.
 func TestHostKey_RemovesAMachineWhoseJoinHasJustBegun(t *testing.T) {
-	withDesk(t, func(t *testing.T, d hostFixture) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.SetUpTime = 4 * time.Minute
 		d.w.Add(d.Name, sim.WakeOnLAN)
 		d.awaitCondition("Ready=False/WaitingForInfrastructure", "")
@@ -151,7 +151,7 @@ func TestHostKey_IsRecordedAgainAndARefusalBlocksNothing(t *testing.T) {
 }
 
 func TestHostKey_ASilentHostIsWoken(t *testing.T) {
-	withDesk(t, func(t *testing.T, d hostFixture) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.w.Lent(d.Name, sim.WakeOnLAN)
 		d.endLoan()
 		d.Sleep()

@@ -22,16 +22,15 @@ func childLacksItsManifests(t *testing.T, i *installation) {
 	shell.sh(t, `kubectl kustomize "$ROOT/deploy/node-agent" >install-child.yaml
 		kubectl kustomize "$ROOT/deploy/admission/pod-security" >install-pod-security.yaml`)
 	kubectl(t, i.Child, "-n 5spot-system delete daemonset 5spot-reclaim-agent", "delete -k deploy/admission/pod-security")
-	i.finds(t, `warning children: the agent is not installed .*`, `warning children: Pod Security is not enforced.*`)
+	i.finds(t, `error children: Pod Security is not enforced.*`) // the agents have reported, so they need no DaemonSet
 
 	out, err := i.run(t, "check", "-n=team-a", "--probe-hosts=false")
-	require.NoError(t, err)
+	require.Error(t, err)
 	commands := regexp.MustCompile(`on the child cluster: (.*)`).FindAllStringSubmatch(out, -1)
-	require.Len(t, commands, 2)
-	for _, command := range commands {
-		require.Contains(t, shell.sh(t, "! "+command[1]+" 2>&1"), "CHILD", "it has to fail as printed")
-		shell.sh(t, command[1]+" --kubeconfig child.kubeconfig") // as a script would complete it
-	}
+	require.Len(t, commands, 1)
+	command := commands[0][1]
+	require.Contains(t, shell.sh(t, "! "+command+" 2>&1"), "CHILD", "it has to fail as printed")
+	shell.sh(t, command+" --kubeconfig child.kubeconfig") // as a script would complete it
 }
 
 func secretsAreUnusable(t *testing.T, i *installation) {
