@@ -119,6 +119,7 @@ func (g gitOps) keepsChanges(t *testing.T) {
 func documentedChanges(t *testing.T) []string {
 	t.Helper()
 	change := regexp.MustCompile("kubectl [^`\n]*?\\b((?:patch|annotate|label)(?: --\\S+)*) sm [^ `]+ ([^`\n]+)")
+	inGit := regexp.MustCompile("sshKeyRef|windows|killIfCommands")
 	commands := sets.New[string]()
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
 		pages, err := filepath.Glob(filepath.Join(controlplane.Root(), pattern))
@@ -130,7 +131,7 @@ func documentedChanges(t *testing.T) []string {
 			text, err := os.ReadFile(page)
 			require.NoError(t, err)
 			for _, match := range change.FindAllStringSubmatch(strings.ReplaceAll(string(text), "\\\n", ""), -1) {
-				if strings.Contains(match[2], "sshKeyRef") || strings.Contains(match[2], "windows") {
+				if inGit.MatchString(match[2]) {
 					continue // these fields are always in Git, where they change with a commit
 				}
 				commands.Insert(match[1] + " sm ws-1 " + strings.Join(strings.Fields(match[2]), " "))
