@@ -54,16 +54,14 @@ type ReclaimStatus struct {
 	// +optional
 	ReleasedAt *metav1.MicroTime `json:"releasedAt,omitempty"`
 
-	// scheduleDisabledGeneration is the value of metadata.generation after the controller disabled the
-	// schedule. It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
+	// scheduleDisabledGeneration is a deprecated field that is no longer written. Read the annotation
+	// 5spot.finos.org/schedule-disabled-for instead.
 	// +optional
 	ScheduleDisabledGeneration int64 `json:"scheduleDisabledGeneration,omitempty"`
-	// eventRecordedAt is a time by which the event EmergencyReclaim was recorded. It is deprecated in
-	// favour of machineGoneAt.
+	// eventRecordedAt is a deprecated field that is no longer written. Read machineGoneAt instead.
 	// +optional
 	EventRecordedAt *metav1.MicroTime `json:"eventRecordedAt,omitempty"`
-	// annotationsClearedAt is a time by which the request was no longer on the Node. It is deprecated
-	// in favour of nodeDeletedAt.
+	// annotationsClearedAt is a deprecated field that is no longer written. Read nodeDeletedAt instead.
 	// +optional
 	AnnotationsClearedAt *metav1.MicroTime `json:"annotationsClearedAt,omitempty"`
 }

@@ -191,12 +191,12 @@ spec:
                   shares the host's mounts. Mounts gives the cluster its own mount namespace, if the host supports
                   that. Files also hides home directories, sessions and removable disks, and keeps half of the
                   free disk space for the owner. Full also blocks traffic from the host's pods to the owner's VPN,
-                  containers, VMs and servers. Pods on other hosts can still reach a server that listens on the
-                  LAN. A host that cannot provide Files or Full refuses to join. A change applies from the next
-                  join. A machine has an owner unless it has no killIfCommands and the hostPriority Normal. With an
-                  owner, every value but None requires Pod Security in the child cluster and a host that k0smotron
-                  provisions over SSH, and Full requires kube-router or a dedicated IP. Default: Full with an
-                  owner, and Mounts without one.
+                  containers, VMs and servers, and to NFS servers outside the cluster. Pods on other hosts can
+                  still reach a server that listens on the LAN. A host that cannot provide Files or Full refuses
+                  to join. A change applies from the next join. A machine has an owner unless it has no
+                  killIfCommands and the hostPriority Normal. With an owner, every value but None requires Pod
+                  Security in the child cluster and a host that k0smotron provisions over SSH, and Full requires
+                  kube-router or a dedicated IP. Default: Full with an owner, and Mounts without one.
                 enum:
                 - None
                 - Mounts
@@ -324,7 +324,8 @@ spec:
                   are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
                   name or any part of the arguments. A plain entry with a slash is only searched for in
                   the arguments. An entry of the form comm:NAME, such as comm:code or comm:Web Content, matches the
-                  command name only. If the list is empty, no agent is installed and reclaim requests are ignored.
+                  command name only. An entry that is a pattern or a list keeps the machine from joining. If the
+                  list is empty, no agent is installed and reclaim requests are ignored.
                 items:
                   maxLength: 256
                   minLength: 1
@@ -1122,9 +1123,8 @@ spec:
                   that follows it.
                 properties:
                   annotationsClearedAt:
-                    description: |-
-                      annotationsClearedAt is a time by which the request was no longer on the Node. It is deprecated
-                      in favour of nodeDeletedAt.
+                    description: annotationsClearedAt is a deprecated field that is
+                      no longer written. Read nodeDeletedAt instead.
                     format: date-time
                     type: string
                   cordonedAt:
@@ -1132,9 +1132,8 @@ spec:
                     format: date-time
                     type: string
                   eventRecordedAt:
-                    description: |-
-                      eventRecordedAt is a time by which the event EmergencyReclaim was recorded. It is deprecated in
-                      favour of machineGoneAt.
+                    description: eventRecordedAt is a deprecated field that is no
+                      longer written. Read machineGoneAt instead.
                     format: date-time
                     type: string
                   id:
@@ -1217,8 +1216,8 @@ spec:
                     type: string
                   scheduleDisabledGeneration:
                     description: |-
-                      scheduleDisabledGeneration is the value of metadata.generation after the controller disabled the
-                      schedule. It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
+                      scheduleDisabledGeneration is a deprecated field that is no longer written. Read the annotation
+                      5spot.finos.org/schedule-disabled-for instead.
                     format: int64
                     type: integer
                 required:
@@ -1613,12 +1612,12 @@ spec:
                   shares the host's mounts. Mounts gives the cluster its own mount namespace, if the host supports
                   that. Files also hides home directories, sessions and removable disks, and keeps half of the
                   free disk space for the owner. Full also blocks traffic from the host's pods to the owner's VPN,
-                  containers, VMs and servers. Pods on other hosts can still reach a server that listens on the
-                  LAN. A host that cannot provide Files or Full refuses to join. A change applies from the next
-                  join. A machine has an owner unless it has no killIfCommands and the hostPriority Normal. With an
-                  owner, every value but None requires Pod Security in the child cluster and a host that k0smotron
-                  provisions over SSH, and Full requires kube-router or a dedicated IP. Default: Full with an
-                  owner, and Mounts without one.
+                  containers, VMs and servers, and to NFS servers outside the cluster. Pods on other hosts can
+                  still reach a server that listens on the LAN. A host that cannot provide Files or Full refuses
+                  to join. A change applies from the next join. A machine has an owner unless it has no
+                  killIfCommands and the hostPriority Normal. With an owner, every value but None requires Pod
+                  Security in the child cluster and a host that k0smotron provisions over SSH, and Full requires
+                  kube-router or a dedicated IP. Default: Full with an owner, and Mounts without one.
                 enum:
                 - None
                 - Mounts
@@ -1746,7 +1745,8 @@ spec:
                   are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
                   name or any part of the arguments. A plain entry with a slash is only searched for in
                   the arguments. An entry of the form comm:NAME, such as comm:code or comm:Web Content, matches the
-                  command name only. If the list is empty, no agent is installed and reclaim requests are ignored.
+                  command name only. An entry that is a pattern or a list keeps the machine from joining. If the
+                  list is empty, no agent is installed and reclaim requests are ignored.
                 items:
                   maxLength: 256
                   minLength: 1
@@ -2544,9 +2544,8 @@ spec:
                   that follows it.
                 properties:
                   annotationsClearedAt:
-                    description: |-
-                      annotationsClearedAt is a time by which the request was no longer on the Node. It is deprecated
-                      in favour of nodeDeletedAt.
+                    description: annotationsClearedAt is a deprecated field that is
+                      no longer written. Read nodeDeletedAt instead.
                     format: date-time
                     type: string
                   cordonedAt:
@@ -2554,9 +2553,8 @@ spec:
                     format: date-time
                     type: string
                   eventRecordedAt:
-                    description: |-
-                      eventRecordedAt is a time by which the event EmergencyReclaim was recorded. It is deprecated in
-                      favour of machineGoneAt.
+                    description: eventRecordedAt is a deprecated field that is no
+                      longer written. Read machineGoneAt instead.
                     format: date-time
                     type: string
                   id:
@@ -2639,8 +2637,8 @@ spec:
                     type: string
                   scheduleDisabledGeneration:
                     description: |-
-                      scheduleDisabledGeneration is the value of metadata.generation after the controller disabled the
-                      schedule. It is deprecated in favour of the annotation 5spot.finos.org/schedule-disabled-for.
+                      scheduleDisabledGeneration is a deprecated field that is no longer written. Read the annotation
+                      5spot.finos.org/schedule-disabled-for instead.
                     format: int64
                     type: integer
                 required:
