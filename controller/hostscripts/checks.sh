@@ -44,10 +44,12 @@ k0s_directories() {
   done
 }
 
-# foreign_files prints the files in the directories of k0s that the clean-up does not keep.
-foreign_files() {
-  kept=$(taken_by_reset | while IFS= read -r file; do printf '%s\n' "$(resolved "$root${file%/*}/")/${file##*/}"; done)
-  k0s_directories | while IFS= read -r path; do find "$root$path" ! -type d 2>/dev/null; done | grep -vxF -e "$kept"
+# k0s_files prints the files and links in the directories of k0s.
+k0s_files() { k0s_directories | while IFS= read -r path; do find "$root$path" ! -type d 2>/dev/null; done; }
+
+# except LIST prints the paths of its input that a list does not name, not even through a link.
+except() {
+  grep -vxF -e "$(printf '%s\n' "$1" | while IFS= read -r file; do printf '%s\n' "$(resolved "$root${file%/*}/")/${file##*/}"; done)"
 }
 
 # check_directories refuses if the clean-up would delete or unmount something.
@@ -56,7 +58,7 @@ check_directories() {
   if [ -n "$disk" ]; then
     refuse "$FOREIGN_FILES" "the clean-up would unmount ${disk#"$root"}; mount it at the data directory itself, or elsewhere with --data-dir and --kubelet-root-dir below it"
   fi
-  foreign=$(foreign_files | head -n 1)
+  foreign=$(k0s_files | except "$(taken_by_reset && user_files)" | head -n 1)
   if [ -n "$foreign" ]; then
     refuse "$FOREIGN_FILES" "the clean-up would delete ${foreign#"$root"}; move it, or give --data-dir and --kubelet-root-dir empty directories"
   fi

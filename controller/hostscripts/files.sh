@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh disable=SC2154,SC2034,SC2030
 # Functions that record the files of a host before it joins, and restore them. A path is removed only
 # if it did not exist before and is known to be the cluster's, because the owner keeps working.
 
@@ -16,7 +16,6 @@ SHARED_DIRECTORIES='/var/lib/kubelet /etc/k0s/containerd.d /etc/k0s /etc/cni/net
 taken_by_reset() {
   printf '/etc/cni/net.d/%s\n' 10-calico.conflist calico-kubeconfig 10-kuberouter.conflist
   for bundle in "$root"/var/lib/k0s/images/*; do printf '%s\n' "${bundle#"$root"}"; done
-  user_files
 }
 
 # is_there PATH also reports a link whose target is missing.
@@ -94,7 +93,7 @@ record_files() {
     fi
   done >"$record/paths" || return 1
   recorded directory | while IFS= read -r path; do
-    stat -c '%a %u:%g %n' "$root$path" 2>/dev/null
+    find "$root$path" -type d -exec stat -c '%a %u:%g %n' {} + 2>/dev/null
   done >"$record/directories"
   taken_by_reset | copy_files "$root" "$record/kept"
 }
@@ -151,15 +150,13 @@ remove_new() {
   done
 }
 
-# empty_directories deletes what the user's commands or a failed k0s reset have left in the directories
-# of k0s. The join has found nothing else in them, and the next one would refuse.
+# empty_directories deletes what the user's commands or a failed k0s reset have left or mounted in the
+# directories of k0s. The join has found nothing else in them, and the next one would refuse.
 empty_directories() {
-  if [ ! -e "$record/replaced" ] || [ -e "$root/run/k0s/status.sock" ] || [ -n "$(recorded directory | mounts_in)" ]; then
-    return
-  fi
   recorded directory | while IFS= read -r path; do
+    data_dir=$root$(recorded directory | head -n 1) kubelet_option=$path kubelet_dir=$root$path
     if [ "$path" != /var/lib/kubelet ] || ! owner_has_kubernetes; then
-      rm -rf "$root$path" 2>/dev/null
+      [ ! -e "$root/run/k0s/status.sock" ] && unmount_volumes && rm -rf "$root$path" 2>/dev/null
     fi
   done
 }
@@ -194,7 +191,6 @@ restore_files() {
   if grep -q ' /etc/haproxy/certs/server.key$' "$record/uploads"; then
     rm -f "$root/etc/haproxy/certs/server.pem"
   fi
-  grep -v '^directory ' "$record/uploads" | remove_uploads
-  grep '^directory ' "$record/uploads" | sort -r | remove_uploads
+  sort -r -k 2 "$record/uploads" | remove_uploads # a directory follows its content
   remove_new rmdir $SHARED_DIRECTORIES
 }

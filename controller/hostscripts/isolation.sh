@@ -188,7 +188,6 @@ prepare_firewall() {
     return 0
   fi
   case $(uname -r) in [2-4].* | 5.[0-4].*) return 1 ;; esac
-  api_addresses | sed 's/^/api /' >>"$record/data"
   sh "$record/protect.sh" check "$root"
 }
 

@@ -203,7 +203,8 @@ ancestors() {
 of_cluster() (
   groups=$(read_unit && each_pod_cgroup print_cgroup cpu)
   cd "$root/proc" || exit
-  printf '%s/cgroup\n' "$@" | xargs grep -lsF -e "${groups:-/k0sworker.service}" -e /k0sworker.service -e .slice/5spot- | tr -cs 0-9 ' '
+  printf '%s/cgroup\n' "$@" |
+    xargs grep -lsF -e "${groups:-:/k8s.io/}" -e :/k8s.io/ -e :/kata_overhead/ -e /k0sworker.service -e .slice/5spot- | tr -cs 0-9 ' '
 )
 
 print_cgroup() { printf ':/%s\n' "${1#"$top"}" | tr -s /; }
@@ -231,7 +232,7 @@ check_programs() {
   pids=$(candidates) || exit
   ancestors
   # shellcheck disable=SC2086 # one argument for each process
-  ignored=$started_by$(of_cluster $pids)
+  ignored=$started_by$(cat "$root/run/5spot-join/session" 2>/dev/null)$(of_cluster $pids)
   for pid in $pids; do
     case $ignored in *" $pid "*) continue ;; esac
     process=$root/proc/$pid
@@ -302,6 +303,7 @@ if [ -z "$machine" ]; then
 fi
 repeat_failure
 reset_left_over
+ancestors && echo "$started_by" >"$here/session" # for the check before k0s starts, which systemd runs
 check_owner >/dev/null
 if [ ! -w "$root/etc" ]; then
   refuse $WRITE_FAILED "/etc cannot be written"

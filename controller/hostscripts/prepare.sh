@@ -53,6 +53,7 @@ write_record() {
   values uploaded | list_uploads "$(values token)" >"$record/uploads"
   record_network
   record_files || return 1
+  k0s_files | except "$(taken_by_reset)" | cut -c "$((${#root} + 1))-" | copy_files "$root" "$record/kept" || return 1
   echo "machine $machine" >>"$record/data"
 }
 
@@ -75,6 +76,12 @@ install_units() {
   return 0
 }
 
+# undo STATUS TEXT refuses after the host has been changed.
+undo() {
+  clean_up
+  refuse "$@"
+}
+
 prepare_host() {
   check_host
   reserve_memory
@@ -83,17 +90,11 @@ prepare_host() {
     rm -rf "$record"
     refuse "$WRITE_FAILED" "$record cannot be written"
   fi
-  if ! prepare_firewall; then
-    clean_up
-    refuse "$NO_NFTABLES" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or lower spec.hostIsolation to Files"
-  fi
-  if ! install_units; then
-    clean_up
-    refuse "$WRITE_FAILED" "the systemd units cannot be installed in $units"
-  fi
-  if ! place_files; then
-    clean_up
-    refuse "$WRITE_FAILED" "$file cannot be written, or the earlier one cannot be kept as $(aside "$file")"
+  prepare_firewall || undo "$NO_NFTABLES" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or lower spec.hostIsolation to Files"
+  install_units || undo "$WRITE_FAILED" "the systemd units cannot be installed in $units"
+  place_files || undo "$WRITE_FAILED" "$file cannot be written, or the earlier one cannot be kept as $(aside "$file")"
+  if [ "$isolation" = Full ]; then # one of the files can be /etc/hosts
+    api_addresses | sed 's/^/api /' >>"$record/data"
   fi
   eviction_flags >"$here/eviction-flags"
   if ! has_own_network; then

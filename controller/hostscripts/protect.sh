@@ -23,7 +23,7 @@ record_first_start() {
   if [ "$isolation" = Full ]; then
     {
       recorded file | grep ^/etc/cni/
-      new_cni_files | cut -c "$((${#root} + 1))-"
+      new_cni_files | grep -v '[.]5spot$' | cut -c "$((${#root} + 1))-"
     } | copy_files "$root" "$record/private"
   fi
   grep -sH . "$root/proc/sys/kernel/panic" "$root/proc/sys/kernel/panic_on_oops" >"$record/first-start"

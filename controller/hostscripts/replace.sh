@@ -61,7 +61,8 @@ note_download() {
 # restore_replaced can run twice. A file that was edited during the loan stays, or is renamed if
 # there was an earlier one.
 restore_replaced() {
-  sed '1!G;h;$!d' "$record/replaced" | while read -r age sum file; do
+  sed '1!G;h;$!d' "$record/replaced" | while IFS= read -r line; do
+    age=${line%% *} sum=${line#* } sum=${sum%% *} file=${line#* * }
     target=$root$file original=$(aside "$root$file") now=$(checksum "$file")
     rm -f "$original-new"
     if [ "$age" = old ] && ! is_there "$original"; then

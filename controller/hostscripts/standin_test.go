@@ -47,6 +47,16 @@ func TestJoin_HearsOwnerAgainBeforeK0sStarts(t *testing.T) {
 	}
 }
 
+func TestJoin_IgnoresItsOwnSessionBeforeK0sStarts(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.runs(t, "sshd-session", "sshd-session: root@notty")
+	// That process becomes the parent of the join, but not of the guard.
+	h.program(t, "sh", `[ ! -e proc/9004711 ] || mv proc/9004711 proc/$$; /bin/sh "$@"; exit`)
+	h.lend(t, Join{KillIfCommands: []string{"sshd-session"}})
+	require.Zero(t, h.guard(t, "before-k0s"))
+}
+
 func TestGuard_RestartsK0sOfRunningLoanDespiteKeep(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
@@ -127,6 +137,8 @@ func TestStandIn_IgnoresProcessesOfCluster(t *testing.T) {
 		for cgroup, ends := range map[string]bool{
 			"/kubepods.slice/kubepods/burstable/pod1/a":      false,
 			"/kubepods.slice/k0sworker.service":              false,
+			"/k8s.io/0123":                                   false,
+			"/kata_overhead/0123":                            false,
 			"/user.slice/user-1000.slice/session-2.scope":    true,
 			"/docker/0123/kubepods.slice/kubepods/pod1/kind": true,
 		} {

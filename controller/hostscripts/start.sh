@@ -9,7 +9,7 @@
 #   84  the script from the sample of 1.5.0 gets no dedicated IP; stored objects call no-address
 #   85 to 91  the Node gets no dedicated IP; see dedicated.sh
 # Usage: start.sh address|download|k0s|no-address [ROOT]. ROOT replaces / in tests.
-# shellcheck source-path=SCRIPTDIR
+# shellcheck source-path=SCRIPTDIR disable=SC2031
 NO_DOWNLOAD=80 K0S_EXITS=81 CGROUP_V1=82 NO_API_SERVER=83 NO_ADDRESS=84
 # Seconds in which k0s gets its credential or exits. After them, only the network is checked.
 START_LIMIT=15
