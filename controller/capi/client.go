@@ -43,6 +43,15 @@ func IsAlone(ctx context.Context, c client.Reader, machine client.Object) bool {
 	return IsLent(machine) && apierrors.IsNotFound(c.Get(ctx, client.ObjectKeyFromObject(machine), &v1alpha1.ScheduledMachine{}, client.UnsafeDisableDeepCopy))
 }
 
+// IsUnmanaged reports whether a Machine is alone, or the ScheduledMachine with its name cannot adopt it.
+func IsUnmanaged(ctx context.Context, c client.Reader, machine client.Object) bool {
+	sm := &v1alpha1.ScheduledMachine{}
+	if err := c.Get(ctx, client.ObjectKeyFromObject(machine), sm, client.UnsafeDisableDeepCopy); err != nil || !IsLent(machine) {
+		return IsLent(machine) && apierrors.IsNotFound(err)
+	}
+	return !OwnedBy(machine, sm) && (sm.Spec.ClusterName != machine.GetLabels()[ClusterNameLabel] || sm.Status.Phase == v1alpha1.PhaseError)
+}
+
 // ListUnowned returns the lent Machines of a Cluster that are alone, or that the ScheduledMachine
 // with their name has not adopted. They must not be modified.
 func ListUnowned(ctx context.Context, c client.Reader, namespace, clusterName string) ([]*unstructured.Unstructured, error) {

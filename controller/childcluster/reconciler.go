@@ -89,7 +89,7 @@ func clusterOfMachine(_ context.Context, o client.Object) []reconcile.Request {
 }
 
 func (r *Reconciler) clusterOfLoneMachine(ctx context.Context, machine client.Object) []reconcile.Request {
-	if !capi.IsAlone(ctx, r.Client, machine) {
+	if !capi.IsUnmanaged(ctx, r.Client, machine) {
 		return nil
 	}
 	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: machine.GetNamespace(), Name: machine.GetLabels()[capi.ClusterNameLabel]}}}
@@ -138,7 +138,7 @@ func (r *Reconciler) isNeeded(ctx context.Context, key ClusterKey) (bool, error)
 		return len(scheduled) > 0, err
 	}
 	machines, err := capi.ListUnowned(ctx, r.Client, key.Namespace, key.Name)
-	return slices.ContainsFunc(machines, func(m *unstructured.Unstructured) bool { return capi.IsAlone(ctx, r.Client, m) }), err
+	return slices.ContainsFunc(machines, func(m *unstructured.Unstructured) bool { return capi.IsUnmanaged(ctx, r.Client, m) }), err
 }
 
 func nextCheck(connection *Connection, err error) time.Duration {

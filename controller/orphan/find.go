@@ -79,11 +79,11 @@ func (r *Reconciler) findOrphans(ctx context.Context, key childcluster.ClusterKe
 	return orphans, nil
 }
 
-// isClaimed reports whether a Node is left to its Machines. Without a ScheduledMachine, package
-// emergency does not handle the agent's request, so this package does.
+// isClaimed reports whether a Node is left to its Machines. If no ScheduledMachine manages them,
+// package emergency does not handle the agent's request, so this package does.
 func (r *Reconciler) isClaimed(ctx context.Context, node *childcluster.Node, machines []unstructured.Unstructured) bool {
 	agentRequests := node.Requested && node.AgentLabel == reclaim.LabelAgentEnabled
-	return slices.ContainsFunc(machines, func(m unstructured.Unstructured) bool { return !agentRequests || !capi.IsAlone(ctx, r.Client, &m) })
+	return slices.ContainsFunc(machines, func(m unstructured.Unstructured) bool { return !agentRequests || !capi.IsUnmanaged(ctx, r.Client, &m) })
 }
 
 // ownerOf returns the ScheduledMachine without a Machine that has the Node's name, or whose last Node

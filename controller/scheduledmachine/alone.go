@@ -85,7 +85,7 @@ func (a *alone) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Resul
 	}
 	s.sm.Annotations = s.machine.GetAnnotations()
 	current := r.lifecycle()[s.state()]
-	s.run(ctx, append([]step{awaitRestore}, current.steps...))
+	s.run(ctx, append([]step{r.awaitRestore}, current.steps...))
 	s.updateStatus(current)
 	a.report(ctx, in, s)
 	if s.fault != nil {
@@ -135,13 +135,17 @@ func (r *Reconciler) deletedOwner(machine *unstructured.Unstructured) (*v1alpha1
 	}, nil
 }
 
-// awaitRestore waits for aloneDelay, unless the Node or the Machine is deleted already. It also waits
-// for a missing Cluster, because Cluster API deletes no Machine without it.
-func awaitRestore(_ context.Context, s *scope) (wait, error) {
+// awaitRestore waits for aloneDelay, unless the Node or the Machine is deleted already, or another computer
+// is about to get the join token. Without its Cluster it waits on, because Cluster API could not delete it.
+func (r *Reconciler) awaitRestore(ctx context.Context, s *scope) (_ wait, err error) {
+	if !isSetUp(s.machine) && s.state() == leaving {
+		s.host, err = r.Hosts.Identify(ctx, s.sm, s.machine, s.node, s.now)
+		s.probed = err == nil
+	}
 	end := s.sm.DeletionTimestamp.Add(aloneDelay)
-	due := s.cluster != nil && (s.nodeGone || s.reached(end))
-	if due || s.state() == deleting {
-		return wait{}, nil
+	due := s.cluster != nil && (s.nodeGone || s.host.Unverified != "" || s.reached(end))
+	if err != nil || due || s.state() == deleting {
+		return wait{}, err
 	}
 	return wait{reason: v1alpha1.ReasonScheduledMachineGone, until: end, message: fmt.Sprintf(
 		"Machine %s has no ScheduledMachine. It is drained and deleted from %s on, if its Cluster exists and is not paused. "+
@@ -156,7 +160,7 @@ func (a *alone) report(ctx context.Context, in *standIn, s *scope) {
 		return
 	}
 	in.reason, in.reportedAt = s.waiting.reason, s.now
-	note := strings.ReplaceAll(s.waiting.message, " sm "+s.sm.Name, " machine "+s.sm.Name)
+	note := strings.NewReplacer(" sm "+s.sm.Name, " machine "+s.sm.Name, "ScheduledMachine "+s.sm.Name, "Machine "+s.sm.Name).Replace(s.waiting.message)
 	ctrl.LoggerFrom(ctx).Info("Machine has no ScheduledMachine", "reason", in.reason, "message", note)
 	machine := refTo(s.machine)
 	machine.UID = in.machine

@@ -11,6 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1alpha1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -60,6 +61,55 @@ func TestMachineAlone_RequestIsHeard(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestMachineAlone_RequestIsHeardIfANewScheduledMachineCannotAdoptIt(t *testing.T) {
+	eachLent(t, "", map[string]func(hostFixture){
+		"it names another cluster": func(d hostFixture) {
+			d.w.StopController()
+			d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.ClusterName = "other" })
+			d.w.StartController(sim.Flags{})
+		},
+		"the bootstrap object is foreign": func(d hostFixture) {
+			d.annotate(d.WorkerConfig(), v1alpha1.OwnerUIDAnnotation, `"other"`)
+			d.add("")
+		},
+	}, func(t *testing.T, d hostFixture, create func(hostFixture)) {
+		d.w.Allow(sim.RuleOneEvent, sim.RuleRecord)
+		d.forceDelete()
+		create(d)
+		d.awaitCondition("Stalled=True/NameTaken", "")
+		d.staysLent(2 * time.Hour)
+		d.Start(sim.Program)
+		d.w.Await("Node and pods are gone", time.Second, func() bool { return d.nodeGone() && d.Containers() == 0 })
+		d.await("the host is clean", d.Clean)
+		require.False(t, d.machineDeleted())
+	})
+}
+
+func TestMachineAlone_IsRemovedAtOnceIfAnotherComputerWouldJoin(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.Refusal = hostscripts.StatusOnBattery
+		d.add("").awaitCondition("Ready=False/HostRefuses", "")
+		d.forceDelete()
+		d.w.Always("the Machine stays", 11*time.Minute, func() bool { return !d.machineDeleted() })
+		d.Break(sim.OtherHostKey)
+		d.Refusal = 0
+		d.w.Always("no k0s is installed", 30*time.Minute, d.Clean)
+		require.Nil(t, d.Machine())
+	})
+}
+
+func TestMachineAlone_WaitsWhileItIsPausedAndCanBeReclaimed(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
+		d.annotate(d.Machine(), "cluster.x-k8s.io/paused", `""`)
+		d.forceDelete()
+		d.staysLent(2 * time.Hour)
+		require.NotContains(t, d.Events()[v1alpha1.ReasonPaused][0], "ScheduledMachine")
+		d.Start(sim.Program)
+		d.await("the host is clean", d.Clean)
+		require.False(t, d.machineDeleted())
+	})
 }
 
 func TestMachineAlone_OtherMachinesStay(t *testing.T) {
