@@ -88,6 +88,8 @@ func TestRead_NamesLineAndRemedy(t *testing.T) {
 func TestRead_RefusesToLoseAHost(t *testing.T) {
 	const above, quoted = " is above the header", "a quoted cell contains the row of "
 	for text, want := range map[string]string{
+		"name,address,note\nws-1,192.0.2.21,\"big\nws-2,192.0.2.22,a,b\"":         quoted + "ws-2",
+		"name,address,port,note\nws-1,192.0.2.21,22,\"\nws-2,192.0.2.22,ssh,\"":   quoted + "ws-2",
 		"desk-1,192.0.2.23\nlab-1,lab-1.test\nname,address\nws-1,192.0.2.21":      "hosts.csv:2: lab-1" + above,
 		"Floor 2;\r\n\r\n\"DESK\"; root@[2001:db8::1]:22\r\nName;IP\r\nws-1;ws-1": "hosts.csv:3: desk" + above,
 		"192.0.2.23\tdesk-1\tno port\nip\tname\tport\n192.0.2.21\tws-1\t22":       "hosts.csv:1: desk-1" + above,

@@ -3,6 +3,7 @@ package inventory
 import (
 	"encoding/csv"
 	"fmt"
+	"net"
 	"strings"
 )
 
@@ -56,7 +57,8 @@ func (f *file) checkLines(r row) error {
 	for line := range strings.Lines(r.text) {
 		cells := f.cellsOfLine(line)
 		isEndOfNote := len(cells) > len(f.header.cells) && strings.Count(line, `"`)%2 == 1 // its separators shift the columns
-		if host, err := New(f.header.fields(cells), f.defaults); err == nil && host.Name != own && !isEndOfNote {
+		host, err := New(f.header.fields(cells), f.defaults)
+		if hasIP := isName(host.Name) && net.ParseIP(host.Address) != nil; host.Name != own && (hasIP || err == nil && !isEndOfNote) {
 			return fmt.Errorf("a quoted cell contains the row of %s; add the closing quotation mark, or replace ditto marks (\") with their values", host.Name)
 		}
 	}
