@@ -19,10 +19,10 @@ var (
 
 // CheckLiteral returns an error if an entry of spec.killIfCommands is a pattern or a list. Entries are
 // matched literally, so it would miss the owner's program. An entry with '/' is accepted, because
-// arguments such as /opt/app/lib/* occur.
+// arguments such as /opt/app/lib/* occur, and so is the Windows path of a program under Wine.
 func CheckLiteral(entry string) error {
 	switch name, _ := splitEntry(entry); {
-	case strings.Contains(entry, "/"):
+	case strings.Contains(entry, "/"), strings.Contains(entry, `:\`):
 	case listSyntax.MatchString(name), strings.ContainsAny(options.ReplaceAllString(name, ""), ",;"):
 		return errors.New(about(entry, "is a list, but is matched as one name; write each program as a separate entry"))
 	case patternSyntax.MatchString(name):

@@ -22,7 +22,7 @@ func TestCheckEntry_RefusesPatternsAndListsButConfigForKeepsThem(t *testing.T) {
 func TestCheckEntry_AcceptsPunctuationOfRealProcesses(t *testing.T) {
 	for _, entry := range []string{
 		"/opt/app/lib/*", "/a,/b", "g++", "(sd-pam)", "App$Main", "--features=a,b", "-Wl,-z", "gcc -Wl,-z", "SteamLaunch AppId=1,2",
-		"gunicorn: worker [shop]", `\Program Files (x86)\`, "comm:tmux: server", "Cut - Studio",
+		"gunicorn: worker [shop]", `\Program Files (x86)\`, `C:\Games\[GOG]\game.exe`, "comm:tmux: server", "Cut - Studio",
 	} {
 		require.NoError(t, CheckEntry(entry))
 	}
