@@ -1,6 +1,7 @@
 package stored
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -62,7 +63,7 @@ func TestMachine_StillBelongsToItsScheduledMachine(t *testing.T) {
 	eachWith(t, "Machine", func(t *testing.T, all objects, sm *v1alpha1.ScheduledMachine) {
 		machine := all["Machine"]
 		node, _ := capi.NodeRef(machine)
-		require.Equal(t, sm.Status.NodeRef.Name, node)
+		require.Equal(t, cmp.Or(sm.Status.NodeRef, &v1alpha1.NodeReference{}).Name, node)
 		require.Equal(t, k0smotron.UsesSystemHostname(sm), k0smotron.KeepsHostname(sm, machine))
 		if check, known := machine.GetAnnotations()[v1alpha1.JoinCheckAnnotation]; known {
 			before, now := configBefore2(sm).Hash(), reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash()
