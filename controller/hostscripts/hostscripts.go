@@ -125,11 +125,8 @@ func StagedPath(index int) string { return directory + "/file-" + strconv.Itoa(i
 func JoinFiles(join Join) []File {
 	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
-	files := []File{
-		{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode},
-		{Path: directory + "/files.sh", Content: code("files.sh") + code("replace.sh"), Permissions: mode},
-	}
-	for _, name := range []string{"network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "firewall.sh", "checks.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
+	files := []File{{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode}}
+	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "firewall.sh", "checks.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
 		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
 	files = append(files, dedicatedFiles(join)...)
