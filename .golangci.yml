@@ -47,7 +47,7 @@ linters:
             - github.com/pelletier/go-toml/v2
         types:
           list-mode: strict
-          files: ["**/api/v1alpha1/*.go", "!$test"]
+          files: ["**/api/v1beta1/*.go", "!$test"]
           allow:
             - $gostd
             - k8s.io/api
@@ -58,7 +58,7 @@ linters:
           deny:
             - pkg: 5spot.finos.org/node-reclaim/controller
               desc: the agent and the controller share the contract in api/reclaim, nothing else
-            - pkg: 5spot.finos.org/node-reclaim/api/v1alpha1
+            - pkg: 5spot.finos.org/node-reclaim/api/v1beta1
               desc: the agent only reads its own Node, not ScheduledMachines
             - pkg: sigs.k8s.io/controller-runtime
               desc: too heavy for a workstation; use the metadata client
@@ -164,7 +164,7 @@ linters:
         linters: [forbidigo]
         text: Fatal|Exit
       # By convention, a Kubernetes API package has one variable per group and version.
-      - path: api/v1alpha1/groupversion\.go$
+      - path: api/v1beta1/groupversion\.go$
         linters: [gochecknoglobals]
 
 formatters:

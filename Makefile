@@ -208,7 +208,7 @@ lint: ## Check Go and shell style, the manifests against their schemas, and the 
 generate: ## Write the generated files: CRD, deepcopy functions, docs/reference/api.md, the controller's role, the ClusterResourceSet's copy of the node agent
 	$(TOOL) controller-gen object crd paths=./api/v1alpha1 paths=./api/v1beta1 output:crd:dir=deploy/crds
 	$(TOOL) controller-gen rbac:roleName=5spot-controller,headerFile=deploy/controller/rbac/reach.txt paths=./controller/... output:rbac:dir=deploy/controller/rbac
-	$(TOOL) crd-ref-docs --source-path=api/v1alpha1 --renderer=markdown --output-path=docs/reference/api.md --log-level=ERROR \
+	$(TOOL) crd-ref-docs --source-path=api/v1beta1 --renderer=markdown --output-path=docs/reference/api.md --log-level=ERROR \
 	  --config=tools/dev/api-docs/config.yaml --templates-dir=tools/dev/api-docs
 	$(TOOL) kustomize build deploy/node-agent --output deploy/node-agent/clusterresourceset/node-agent.yaml
 

@@ -14,7 +14,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -38,7 +38,7 @@ type demo struct {
 	env        *testenv.Environment
 	controller *process.Process
 	host       *workstation.Workstation
-	sm         *v1alpha1.ScheduledMachine
+	sm         *v1beta1.ScheduledMachine
 	began      time.Time
 	program    *process.Process // java
 	process.Cleanup

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/timeline"
 )
@@ -55,7 +55,7 @@ func (d *demo) timeline(executed time.Time, w *watcher) error {
 
 // measuredSteps returns the steps from the annotation on. answered is when the watcher received the
 // response to its PATCH, or zero.
-func measuredSteps(r v1alpha1.Removal, answered time.Time) []timeline.Step {
+func measuredSteps(r v1beta1.Removal, answered time.Time) []timeline.Step {
 	// These two would only show the fixed delays of the simulated host.
 	r.PodsGoneAt, r.MachineGoneAt = nil, nil
 	// The response to the watcher and the watch event for the controller both prove that the annotation

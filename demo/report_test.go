@@ -7,13 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/timeline"
 )
 
 func TestMeasuredSteps_AreInCausalOrderWithoutSimulatedDelays(t *testing.T) {
 	at := time.UnixMilli
-	removal := v1alpha1.Removal{
+	removal := v1beta1.Removal{
 		ObservedAt: metav1.NewMicroTime(at(26)), NodeDeletedAt: &metav1.MicroTime{Time: at(62)},
 		PodsGoneAt: &metav1.MicroTime{Time: at(4200)}, MachineGoneAt: &metav1.MicroTime{Time: at(4300)},
 	}

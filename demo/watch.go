@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 )
 
@@ -48,7 +48,7 @@ func (d *demo) exited() error {
 }
 
 func (d *demo) refresh(ctx context.Context) error {
-	latest := &v1alpha1.ScheduledMachine{}
+	latest := &v1beta1.ScheduledMachine{}
 	if err := d.env.Admin.Get(ctx, client.ObjectKeyFromObject(d.sm), latest); err != nil {
 		return fmt.Errorf("reading the ScheduledMachine: %w", err)
 	}
@@ -57,7 +57,7 @@ func (d *demo) refresh(ctx context.Context) error {
 }
 
 func (d *demo) isActive(ctx context.Context) (bool, error) {
-	if err := d.refresh(ctx); err != nil || d.sm.Status.Phase != v1alpha1.PhaseActive {
+	if err := d.refresh(ctx); err != nil || d.sm.Status.Phase != v1beta1.PhaseActive {
 		return false, err
 	}
 	var running corev1.PodList
@@ -67,7 +67,7 @@ func (d *demo) isActive(ctx context.Context) (bool, error) {
 
 func (d *demo) isDisabled(ctx context.Context) (bool, error) {
 	err := d.refresh(ctx)
-	return d.sm.Status.Phase == v1alpha1.PhaseDisabled, err
+	return d.sm.Status.Phase == v1beta1.PhaseDisabled, err
 }
 
 func (d *demo) nodeGone(ctx context.Context) (bool, error) {

@@ -22,8 +22,8 @@ import (
 func TestNames_HaveOneAnchor(t *testing.T) {
 	for page, names := range map[string][]string{
 		"on-call.md": slices.Concat(alerts(t),
-			constants(t, "../api/v1alpha1/*.go", "Reason"),
-			constants(t, "../api/v1alpha1/*.go", "Condition"),
+			constants(t, "../api/v1beta1/*.go", "Reason"),
+			constants(t, "../api/v1beta1/*.go", "Condition"),
 			constants(t, "../controller/emergency/refuse.go", "")),
 		"reference/agent.md": constants(t, "../agent/installer/refusal.go", "Reason"),
 	} {

@@ -21,7 +21,7 @@ func TestImports_ExcludeHeavyClients(t *testing.T) {
 			"k8s.io/client-go/dynamic",
 			"sigs.k8s.io/controller-runtime",
 			"5spot.finos.org/node-reclaim/controller",
-			"5spot.finos.org/node-reclaim/api/v1alpha1",
+			"5spot.finos.org/node-reclaim/api/v1beta1",
 		} {
 			require.False(t, strings.HasPrefix(dependency, heavy), "the agent imports %s", dependency)
 		}

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -164,7 +164,7 @@ func (a action) replaceConfigMap(ctx context.Context, c client.Client, ownerID s
 }
 
 func (a action) configLabels(ownerID string) map[string]string {
-	return map[string]string{reclaim.LabelProjectedBy: ownerID, v1alpha1.ScheduledMachineLabel: a.machine}
+	return map[string]string{reclaim.LabelProjectedBy: ownerID, v1beta1.ScheduledMachineLabel: a.machine}
 }
 
 func (a action) applyConfigMapOnto(ctx context.Context, c client.Client, ownerID string) error {

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -42,14 +42,14 @@ func (d desired) agentReady(o *observed, unreachable error, before *metav1.Condi
 		return nil
 	}
 	return &metav1.Condition{
-		Type: v1alpha1.ConditionAgentReady, Status: v.status, Reason: v.reason, Message: v.message, ObservedGeneration: d.sm.Generation,
+		Type: v1beta1.ConditionAgentReady, Status: v.status, Reason: v.reason, Message: v.message, ObservedGeneration: d.sm.Generation,
 	}
 }
 
 // NodeGone updates the condition AgentReady, if there is one, after the machine's Node was removed.
 // The caller's status update then includes it.
-func NodeGone(sm *v1alpha1.ScheduledMachine) {
-	if len(sm.Spec.KillIfCommands) == 0 || meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady) == nil {
+func NodeGone(sm *v1beta1.ScheduledMachine) {
+	if len(sm.Spec.KillIfCommands) == 0 || meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionAgentReady) == nil {
 		return
 	}
 	if list, err := newList(sm); err == nil {
@@ -65,20 +65,20 @@ func (d desired) cleanupProgress(o *observed, unreachable error, before *metav1.
 		if before == nil {
 			return nil
 		}
-		return unknown(v1alpha1.ReasonUnreachable, "The agent is removed when the child cluster answers: %s", reclaim.CleanReason(unreachable.Error()))
+		return unknown(v1beta1.ReasonUnreachable, "The agent is removed when the child cluster answers: %s", reclaim.CleanReason(unreachable.Error()))
 	}
 	if name, left := o.configOf[d.sm.Name]; left {
-		return no(v1alpha1.ReasonRemoving, "spec.killIfCommands is empty, but ConfigMap %s/%s is not deleted yet", reclaim.Namespace, name)
+		return no(v1beta1.ReasonRemoving, "spec.killIfCommands is empty, but ConfigMap %s/%s is not deleted yet", reclaim.Namespace, name)
 	}
 	return nil
 }
 
 // withFaults reports invalid entries, without hiding why the Node takes no pods.
 func (d desired) withFaults(v *verdict) *verdict {
-	if len(d.list.faults) == 0 || v.reason == v1alpha1.ReasonNotTainted {
+	if len(d.list.faults) == 0 || v.reason == v1beta1.ReasonNotTainted {
 		return v
 	}
-	invalid := no(v1alpha1.ReasonInvalidEntry, "%s. %s", strings.Join(d.list.faults, "; "), d.list.validEntries())
+	invalid := no(v1beta1.ReasonInvalidEntry, "%s. %s", strings.Join(d.list.faults, "; "), d.list.validEntries())
 	if d.node != nil && d.node.NotArmed {
 		invalid.message = sentences(invalid.message, v.message)
 	}
@@ -90,13 +90,13 @@ func (d desired) withFaults(v *verdict) *verdict {
 func (d desired) evaluate(o *observed, unreachable error) *verdict {
 	switch {
 	case unreachable != nil:
-		return unknown(v1alpha1.ReasonUnreachable, "%s", reclaim.CleanReason(unreachable.Error()))
+		return unknown(v1beta1.ReasonUnreachable, "%s", reclaim.CleanReason(unreachable.Error()))
 	case d.doubtful != "":
-		return no(v1alpha1.ReasonNoNode, "Node %s may belong to another machine; see condition %s", d.doubtful, v1alpha1.ConditionNodeIdentityMismatch)
+		return no(v1beta1.ReasonNoNode, "Node %s may belong to another machine; see condition %s", d.doubtful, v1beta1.ConditionNodeIdentityMismatch)
 	case d.node == nil:
-		return no(v1alpha1.ReasonNoNode, "The machine is not in its cluster")
+		return no(v1beta1.ReasonNoNode, "The machine is not in its cluster")
 	case d.yields:
-		return no(v1alpha1.ReasonNotOurs, "Another controller has marked Node %s as its own (%s); lend the machine from one management cluster only",
+		return no(v1beta1.ReasonNotOurs, "Another controller has marked Node %s as its own (%s); lend the machine from one management cluster only",
 			d.node.Name, reclaim.LabelProjectedBy)
 	}
 	if v := o.refusal(d.node.Name); v != nil {
@@ -120,13 +120,13 @@ func (o *observed) refusal(node string) *verdict {
 		switch {
 		case !failed:
 		case errors.Is(childcluster.Explain(f.err), childcluster.ErrNotAnswering):
-			return unknown(v1alpha1.ReasonUnreachable, "%s", childcluster.ErrNotAnswering)
+			return unknown(v1beta1.ReasonUnreachable, "%s", childcluster.ErrNotAnswering)
 		case f.action.verb == addTaint:
-			return no(v1alpha1.ReasonNotTainted, "%s; allow the user of the child cluster's kubeconfig to change taints", reclaim.CleanReason(f.Error()))
+			return no(v1beta1.ReasonNotTainted, "%s; allow the user of the child cluster's kubeconfig to change taints", reclaim.CleanReason(f.Error()))
 		case apierrors.IsInvalid(f.err), apierrors.IsBadRequest(f.err):
-			return no(v1alpha1.ReasonNotProjected, "%s; check the child cluster's admission policies. The controller's log has the full answer", reclaim.CleanReason(f.Error()))
+			return no(v1beta1.ReasonNotProjected, "%s; check the child cluster's admission policies. The controller's log has the full answer", reclaim.CleanReason(f.Error()))
 		default:
-			return no(v1alpha1.ReasonNotProjected, "%s", reclaim.CleanReason(f.Error()))
+			return no(v1beta1.ReasonNotProjected, "%s", reclaim.CleanReason(f.Error()))
 		}
 	}
 	return nil
@@ -134,11 +134,11 @@ func (o *observed) refusal(node string) *verdict {
 
 func (d desired) labelled() *verdict {
 	if d.optedOut() {
-		return no(v1alpha1.ReasonLabelRefused, "Label %s of Node %s is %q, which opts out of the agent; remove the label to install the agent",
+		return no(v1beta1.ReasonLabelRefused, "Label %s of Node %s is %q, which opts out of the agent; remove the label to install the agent",
 			reclaim.LabelAgent, d.node.Name, reclaim.CleanReason(d.node.AgentLabel))
 	}
 	if !d.node.Labelled {
-		return no(v1alpha1.ReasonInstalling, "The controller is labelling Node %s", d.node.Name)
+		return no(v1beta1.ReasonInstalling, "The controller is labelling Node %s", d.node.Name)
 	}
 	return nil
 }
@@ -152,23 +152,23 @@ func (d desired) mirror(o *observed) *verdict {
 	}
 	state, err := reclaim.ParseAgentState(text)
 	if err != nil {
-		return no(v1alpha1.ReasonStateUnreadable, "Annotation %s of Node %s: %s", reclaim.AnnotationAgentState, d.node.Name, err)
+		return no(v1beta1.ReasonStateUnreadable, "Annotation %s of Node %s: %s", reclaim.AnnotationAgentState, d.node.Name, err)
 	}
 	switch {
 	case !d.node.Ready:
-		return unknown(v1alpha1.ReasonStale, "Node %s is not Ready; the agent last reported %q", d.node.Name, state.State)
+		return unknown(v1beta1.ReasonStale, "Node %s is not Ready; the agent last reported %q", d.node.Name, state.State)
 	case d.expired:
-		return no(v1alpha1.ReasonSilent, "The agent has stopped reporting: it does not run, or cannot reach the API server; `sudo /usr/local/bin/5spot-reclaim-agent status` on the host shows the cause")
+		return no(v1beta1.ReasonSilent, "The agent has stopped reporting: it does not run, or cannot reach the API server; `sudo /usr/local/bin/5spot-reclaim-agent status` on the host shows the cause")
 	case state.State == reclaim.StateStandby:
-		return no(v1alpha1.ReasonStandby, "The agent is in standby; `sudo /usr/local/bin/5spot-reclaim-agent status` on the host shows the cause")
+		return no(v1beta1.ReasonStandby, "The agent is in standby; `sudo /usr/local/bin/5spot-reclaim-agent status` on the host shows the cause")
 	case !d.acceptsList(state):
-		return no(v1alpha1.ReasonConfigPending, "The agent runs with configuration %q instead of the current %q. %s",
-			state.ConfigHash, d.list.hash, d.remedy("an agent with its own list", v1alpha1.AgentCheckOwnList))
+		return no(v1beta1.ReasonConfigPending, "The agent runs with configuration %q instead of the current %q. %s",
+			state.ConfigHash, d.list.hash, d.remedy("an agent with its own list", v1beta1.AgentCheckOwnList))
 	case state.State == reclaim.StateInert:
-		return no(v1alpha1.ReasonInert, "The agent's configuration is empty")
+		return no(v1beta1.ReasonInert, "The agent's configuration is empty")
 	}
 	if state.State == reclaim.StateArmed && len(state.AlreadyRunning) > 0 {
-		return &verdict{metav1.ConditionTrue, v1alpha1.ReasonAlreadyRunning, fmt.Sprintf(
+		return &verdict{metav1.ConditionTrue, v1beta1.ReasonAlreadyRunning, fmt.Sprintf(
 			"Already running on %s: %q. The machine leaves the next time such a program starts; to prevent that, correct spec.killIfCommands",
 			d.node.Name, state.AlreadyRunning)}
 	}
@@ -182,11 +182,11 @@ func (d desired) mirror(o *observed) *verdict {
 // unreported returns the condition for a Node on which no agent has reported.
 func (d desired) unreported(o *observed) *verdict {
 	if o.noInstaller && d.awaitsInstaller() {
-		return no(v1alpha1.ReasonInstalling, "No agent has reported on Node %s, and the child cluster has no DaemonSet %s. "+
+		return no(v1beta1.ReasonInstalling, "No agent has reported on Node %s, and the child cluster has no DaemonSet %s. "+
 			"Run `kubectl apply --server-side -f install-child.yaml --kubeconfig CHILD`, or start the agent or the shell tool on the host", d.node.Name, installerName)
 	}
-	return no(v1alpha1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
-		o.forbidden(), d.remedy("a program that reports no state", v1alpha1.AgentCheckOff)))
+	return no(v1beta1.ReasonInstalling, "%s", sentences(fmt.Sprintf("Node %s is labelled, and no agent has reported yet", d.node.Name),
+		o.forbidden(), d.remedy("a program that reports no state", v1beta1.AgentCheckOff)))
 }
 
 // remedy returns what to do about an agent that does not get its program or its list. check is the
@@ -194,27 +194,27 @@ func (d desired) unreported(o *observed) *verdict {
 func (d desired) remedy(tool, check string) string {
 	return fmt.Sprintf("If this lasts, check that the pod of DaemonSet %s/%s on %s can pull its image and is ready. "+
 		"For %s instead: `kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot`",
-		reclaim.Namespace, installerName, d.node.Name, tool, d.sm.Namespace, d.sm.Name, v1alpha1.AgentCheckAnnotation, check)
+		reclaim.Namespace, installerName, d.node.Name, tool, d.sm.Namespace, d.sm.Name, v1beta1.AgentCheckAnnotation, check)
 }
 
 // unknownCheck returns a warning about a value of the annotation that has no effect.
-func unknownCheck(sm *v1alpha1.ScheduledMachine) string {
+func unknownCheck(sm *v1beta1.ScheduledMachine) string {
 	if _, known := sm.AgentCheck(); known {
 		return ""
 	}
-	return fmt.Sprintf("Annotation %s is ignored, because it is %q; use %s, %s, %s or %s", v1alpha1.AgentCheckAnnotation,
-		reclaim.CleanReason(sm.Annotations[v1alpha1.AgentCheckAnnotation]),
-		v1alpha1.AgentCheckStrict, v1alpha1.AgentCheckCurrentList, v1alpha1.AgentCheckOwnList, v1alpha1.AgentCheckOff)
+	return fmt.Sprintf("Annotation %s is ignored, because it is %q; use %s, %s, %s or %s", v1beta1.AgentCheckAnnotation,
+		reclaim.CleanReason(sm.Annotations[v1beta1.AgentCheckAnnotation]),
+		v1beta1.AgentCheckStrict, v1beta1.AgentCheckCurrentList, v1beta1.AgentCheckOwnList, v1beta1.AgentCheckOff)
 }
 
 func working(state string) string {
 	switch state {
 	case reclaim.StateRequesting:
-		return v1alpha1.ReasonRequesting
+		return v1beta1.ReasonRequesting
 	case reclaim.StateRequested:
-		return v1alpha1.ReasonRequested
+		return v1beta1.ReasonRequested
 	}
-	return v1alpha1.ReasonArmed
+	return v1beta1.ReasonArmed
 }
 
 // forbidden returns a message if the pod security level of the Namespace does not admit the

@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -44,19 +44,19 @@ func TestAgentReady(t *testing.T) {
 		reason string
 		says   string
 	}{
-		"no Node":                       {observe(), metav1.ConditionFalse, v1alpha1.ReasonNoNode, "not in its cluster"},
-		"not labelled yet":              {observe(nodeNamed("ws-1")), metav1.ConditionFalse, v1alpha1.ReasonInstalling, "is labelling Node ws-1"},
-		"no agent yet":                  {observe(labelled("ws-1")), metav1.ConditionFalse, v1alpha1.ReasonInstalling, "no agent has reported"},
-		"label set by an administrator": {observe(nodeNamed("ws-1", label("never"))), metav1.ConditionFalse, v1alpha1.ReasonLabelRefused, `"never"`},
-		"armed":                         {observe(labelled("ws-1", says("armed"))), metav1.ConditionTrue, v1alpha1.ReasonArmed, "Agent v1, poll (no ACK within 1s)"},
-		"already running":               {observe(labelled("ws-1", says("armed", "java", "a\"b"))), metav1.ConditionTrue, v1alpha1.ReasonAlreadyRunning, `Already running on ws-1: ["java" "a\"b"]. The machine leaves the next time`},
-		"requesting":                    {observe(labelled("ws-1", says("requesting"))), metav1.ConditionTrue, v1alpha1.ReasonRequesting, "Agent v1"},
-		"requested":                     {observe(labelled("ws-1", says("requested"))), metav1.ConditionTrue, v1alpha1.ReasonRequested, "Agent v1"},
-		"standby":                       {observe(labelled("ws-1", says("standby"))), metav1.ConditionFalse, v1alpha1.ReasonStandby, "5spot-reclaim-agent status"},
-		"inert":                         {observe(labelled("ws-1", says("inert"))), metav1.ConditionFalse, v1alpha1.ReasonInert, "configuration is empty"},
-		"outdated configuration":        {observe(labelled("ws-1", stateText(t, "armed", reclaim.Config{}))), metav1.ConditionFalse, v1alpha1.ReasonConfigPending, config.Hash()},
-		"the kubelet does not report":   {observe(labelled("ws-1", says("armed"), notReporting)), metav1.ConditionUnknown, v1alpha1.ReasonStale, `last reported "armed"`},
-		"no JSON":                       {observe(labelled("ws-1", annotated(reclaim.AnnotationAgentState, "fine"))), metav1.ConditionFalse, v1alpha1.ReasonStateUnreadable, "not JSON"},
+		"no Node":                       {observe(), metav1.ConditionFalse, v1beta1.ReasonNoNode, "not in its cluster"},
+		"not labelled yet":              {observe(nodeNamed("ws-1")), metav1.ConditionFalse, v1beta1.ReasonInstalling, "is labelling Node ws-1"},
+		"no agent yet":                  {observe(labelled("ws-1")), metav1.ConditionFalse, v1beta1.ReasonInstalling, "no agent has reported"},
+		"label set by an administrator": {observe(nodeNamed("ws-1", label("never"))), metav1.ConditionFalse, v1beta1.ReasonLabelRefused, `"never"`},
+		"armed":                         {observe(labelled("ws-1", says("armed"))), metav1.ConditionTrue, v1beta1.ReasonArmed, "Agent v1, poll (no ACK within 1s)"},
+		"already running":               {observe(labelled("ws-1", says("armed", "java", "a\"b"))), metav1.ConditionTrue, v1beta1.ReasonAlreadyRunning, `Already running on ws-1: ["java" "a\"b"]. The machine leaves the next time`},
+		"requesting":                    {observe(labelled("ws-1", says("requesting"))), metav1.ConditionTrue, v1beta1.ReasonRequesting, "Agent v1"},
+		"requested":                     {observe(labelled("ws-1", says("requested"))), metav1.ConditionTrue, v1beta1.ReasonRequested, "Agent v1"},
+		"standby":                       {observe(labelled("ws-1", says("standby"))), metav1.ConditionFalse, v1beta1.ReasonStandby, "5spot-reclaim-agent status"},
+		"inert":                         {observe(labelled("ws-1", says("inert"))), metav1.ConditionFalse, v1beta1.ReasonInert, "configuration is empty"},
+		"outdated configuration":        {observe(labelled("ws-1", stateText(t, "armed", reclaim.Config{}))), metav1.ConditionFalse, v1beta1.ReasonConfigPending, config.Hash()},
+		"the kubelet does not report":   {observe(labelled("ws-1", says("armed"), notReporting)), metav1.ConditionUnknown, v1beta1.ReasonStale, `last reported "armed"`},
+		"no JSON":                       {observe(labelled("ws-1", annotated(reclaim.AnnotationAgentState, "fine"))), metav1.ConditionFalse, v1beta1.ReasonStateUnreadable, "not JSON"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := desiredFor(t, tt.seen, "ws-1", "steamwebhelper").agentReady(tt.seen, nil, nil)
@@ -71,7 +71,7 @@ func TestAgentReady_IsAbsentWithoutKillIfCommands(t *testing.T) {
 	seen := observe(labelled("ws-1"))
 	require.Nil(t, desiredFor(t, seen, "ws-1").agentReady(seen, nil, &metav1.Condition{}))
 	seen = observe(configFor("ws-1", ownerID, ""))
-	require.Equal(t, v1alpha1.ReasonRemoving, desiredFor(t, seen, "ws-1").agentReady(seen, nil, nil).Reason)
+	require.Equal(t, v1beta1.ReasonRemoving, desiredFor(t, seen, "ws-1").agentReady(seen, nil, nil).Reason)
 }
 
 func TestAgentReady_IsUnknownWhileTheChildIsUnreachable(t *testing.T) {
@@ -92,7 +92,7 @@ func TestAgentReady_RefusedWriteHasConstantText(t *testing.T) {
 		err := apierrors.NewForbidden(corev1.Resource("configmaps"), "reclaim-agent-ws-1", errors.New(quota))
 		seen.failed["ws-1"] = failure{action{verb: applyConfig, node: "ws-1"}, err}
 		got := desiredFor(t, seen, "ws-1", "java").agentReady(seen, nil, nil)
-		require.Equal(t, v1alpha1.ReasonNotProjected, got.Reason)
+		require.Equal(t, v1beta1.ReasonNotProjected, got.Reason)
 		messages[got.Message] = true
 	}
 	require.Len(t, messages, 1)
@@ -108,7 +108,7 @@ func TestAgentReady_NamesPodSecurityThatKeepsTheInstallerOut(t *testing.T) {
 func TestAgentReady_NamesInvalidEntries(t *testing.T) {
 	w := desiredFor(t, observe(), "ws-1", "steamwebhelper", "two\nlines", "", " ", "go")
 	got := w.agentReady(observe(), nil, nil)
-	require.Equal(t, v1alpha1.ReasonInvalidEntry, got.Reason)
+	require.Equal(t, v1beta1.ReasonInvalidEntry, got.Reason)
 	for _, field := range []string{"spec.killIfCommands[1]", "spec.killIfCommands[2]", "spec.killIfCommands[3]"} {
 		require.Contains(t, got.Message, field)
 	}

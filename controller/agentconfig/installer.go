@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
@@ -26,7 +26,7 @@ const (
 // has reported on its Node.
 func (d desired) awaitsInstaller() bool {
 	check, _ := d.sm.AgentCheck()
-	return check != v1alpha1.AgentCheckOff && d.wantsAgent() && d.node.AgentState == ""
+	return check != v1beta1.AgentCheckOff && d.wantsAgent() && d.node.AgentState == ""
 }
 
 // lacksInstaller reports whether the child cluster is known to have no DaemonSet of the installer.

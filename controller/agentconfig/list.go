@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -23,7 +23,7 @@ type list struct {
 }
 
 // newList converts a spec. The CRD rejects invalid entries, but older objects may have them.
-func newList(sm *v1alpha1.ScheduledMachine) (list, error) {
+func newList(sm *v1beta1.ScheduledMachine) (list, error) {
 	var l list
 	for i, entry := range sm.Spec.KillIfCommands {
 		if err := reclaim.CheckEntry(entry); err != nil {
@@ -67,7 +67,7 @@ type remembered struct {
 
 // get returns the lists of the machines of a cluster that have killIfCommands, and forgets all
 // other machines of that cluster.
-func (l *lists) get(key childcluster.ClusterKey, machines []*v1alpha1.ScheduledMachine) (map[types.UID]remembered, error) {
+func (l *lists) get(key childcluster.ClusterKey, machines []*v1beta1.ScheduledMachine) (map[types.UID]remembered, error) {
 	l.mu.Lock()
 	before := l.of[key]
 	l.mu.Unlock()

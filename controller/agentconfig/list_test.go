@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/types"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -32,7 +32,7 @@ func TestLists_AreKeptWhileTheSpecIsTheSame(t *testing.T) {
 	silent := machineNamed("ws-2")
 	silent.UID = "2"
 	var l lists
-	get := func(machines ...*v1alpha1.ScheduledMachine) map[types.UID]remembered {
+	get := func(machines ...*v1beta1.ScheduledMachine) map[types.UID]remembered {
 		t.Helper()
 		made, err := l.get(key, machines)
 		require.NoError(t, err)

@@ -10,13 +10,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 // desired is the desired state of one ScheduledMachine in its child cluster.
 type desired struct {
-	sm *v1alpha1.ScheduledMachine
+	sm *v1beta1.ScheduledMachine
 	// list is nil when spec.killIfCommands is empty.
 	list *list
 	// node is the machine's, or nil while it is not in the cluster.
@@ -98,7 +98,7 @@ func newObserved(ownerID string, namespaces []corev1.Namespace, nodes []*childcl
 	for i := range configs {
 		o.configs[configs[i].Name] = &configs[i]
 		if o.ours(&configs[i]) {
-			o.configOf[configs[i].Labels[v1alpha1.ScheduledMachineLabel]] = configs[i].Name
+			o.configOf[configs[i].Labels[v1beta1.ScheduledMachineLabel]] = configs[i].Name
 		}
 	}
 	return o
@@ -213,7 +213,7 @@ func (o *observed) planApply(d desired) []action {
 
 func (o *observed) current(configMap *corev1.ConfigMap, d desired) bool {
 	return configMap != nil && o.ours(configMap) && configMap.Data[reclaim.ConfigKey] == d.list.textHash &&
-		configMap.Labels[v1alpha1.ScheduledMachineLabel] == d.sm.Name
+		configMap.Labels[v1beta1.ScheduledMachineLabel] == d.sm.Name
 }
 
 // ownedNodes returns the names of the Nodes that this controller has labelled, or for which it has

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -46,7 +46,7 @@ func configFor(node, by, text string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: reclaim.ConfigMapName(node), UID: types.UID("uid-of-config-" + node),
-			Labels: map[string]string{reclaim.LabelProjectedBy: by, v1alpha1.ScheduledMachineLabel: node},
+			Labels: map[string]string{reclaim.LabelProjectedBy: by, v1beta1.ScheduledMachineLabel: node},
 		},
 		Data: map[string]string{reclaim.ConfigKey: childcluster.HashText(text)}, // the cache only stores the hash
 	}
@@ -68,10 +68,10 @@ func observe(objects ...any) *observed {
 	return newObserved(ownerID, []corev1.Namespace{namespace}, nodes, configs)
 }
 
-func machineNamed(name string, killIfCommands ...string) *v1alpha1.ScheduledMachine {
-	return &v1alpha1.ScheduledMachine{
+func machineNamed(name string, killIfCommands ...string) *v1beta1.ScheduledMachine {
+	return &v1beta1.ScheduledMachine{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: name, Generation: 7},
-		Spec:       v1alpha1.ScheduledMachineSpec{KillIfCommands: killIfCommands},
+		Spec:       v1beta1.ScheduledMachineSpec{KillIfCommands: killIfCommands},
 	}
 }
 

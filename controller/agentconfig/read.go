@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -31,7 +31,7 @@ func (r *Reconciler) readChild(ctx context.Context, key childcluster.ClusterKey,
 	seen := newObserved(r.ownerID(key), namespaces, nodes, configs)
 	seen.suspended = r.Suspended
 	for _, sm := range siblings {
-		seen.leaveOut(sm.Name, cmp.Or(sm.Status.NodeRef, &v1alpha1.NodeReference{}).Name)
+		seen.leaveOut(sm.Name, cmp.Or(sm.Status.NodeRef, &v1beta1.NodeReference{}).Name)
 	}
 	unowned, err := capi.ListUnowned(ctx, r.Client, key.Namespace, key.ClusterName())
 	if err != nil {
@@ -111,6 +111,6 @@ func (d *desired) findNode(byNode map[string][]unstructured.Unstructured, seen *
 }
 
 // beingRemoved reports whether another reconciler is removing the machine from its cluster.
-func beingRemoved(sm *v1alpha1.ScheduledMachine) bool {
+func beingRemoved(sm *v1beta1.ScheduledMachine) bool {
 	return sm.Status.RemovalUnderWay() != nil
 }

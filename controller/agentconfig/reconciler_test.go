@@ -24,7 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -42,7 +42,7 @@ type fixture struct {
 	refuse   func() error
 }
 
-func newFixture(t *testing.T, machines ...*v1alpha1.ScheduledMachine) *fixture {
+func newFixture(t *testing.T, machines ...*v1beta1.ScheduledMachine) *fixture {
 	t.Helper()
 	f := &fixture{t: t, children: childcluster.NewFake(), recorder: events.NewFakeRecorder(100), refuse: func() error { return nil }}
 	f.management = f.newManagement()
@@ -73,11 +73,11 @@ func cmpErr(err error, next func() error) error {
 func (f *fixture) newManagement() client.WithWatch {
 	kinds := runtime.NewScheme()
 	require.NoError(f.t, scheme.AddToScheme(kinds))
-	require.NoError(f.t, v1alpha1.AddToScheme(kinds))
+	require.NoError(f.t, v1beta1.AddToScheme(kinds))
 	machine := capi.Kind("Machine")
 	kinds.AddKnownTypeWithName(machine, &unstructured.Unstructured{})
 	kinds.AddKnownTypeWithName(machine.GroupVersion().WithKind("MachineList"), &unstructured.UnstructuredList{})
-	builder := fake.NewClientBuilder().WithScheme(kinds).WithStatusSubresource(&v1alpha1.ScheduledMachine{}).
+	builder := fake.NewClientBuilder().WithScheme(kinds).WithStatusSubresource(&v1beta1.ScheduledMachine{}).
 		WithInterceptorFuncs(interceptor.Funcs{SubResourcePatch: func(ctx context.Context, c client.Client, _ string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
 			f.statuses++
 			return c.Status().Patch(ctx, o, p, opts...)
@@ -89,7 +89,7 @@ func (f *fixture) newManagement() client.WithWatch {
 }
 
 // join creates a ScheduledMachine whose Machine is in the child cluster.
-func (f *fixture) join(sm *v1alpha1.ScheduledMachine) {
+func (f *fixture) join(sm *v1beta1.ScheduledMachine) {
 	f.t.Helper()
 	sm.UID, sm.Spec.ClusterName = types.UID("sm-"+sm.Name), "child"
 	require.NoError(f.t, f.management.Create(f.t.Context(), sm))
@@ -110,15 +110,15 @@ func (f *fixture) reconcile() error {
 
 func (f *fixture) ready(name string) *metav1.Condition {
 	f.t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(f.t, f.management.Get(f.t.Context(), client.ObjectKey{Namespace: "team-a", Name: name}, sm))
-	return meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
+	return meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionAgentReady)
 }
 
 // update changes the spec and status of a ScheduledMachine.
-func (f *fixture) update(name string, edit func(*v1alpha1.ScheduledMachine)) {
+func (f *fixture) update(name string, edit func(*v1beta1.ScheduledMachine)) {
 	f.t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(f.t, f.management.Get(f.t.Context(), client.ObjectKey{Namespace: "team-a", Name: name}, sm))
 	before := sm.Spec.DeepCopy()
 	edit(sm)
@@ -148,7 +148,7 @@ func TestReconcile_ConfiguresAndCleansUp(t *testing.T) {
 	text, label := f.placed("ws-1")
 	require.Contains(t, text, "java")
 	require.Equal(t, reclaim.LabelAgentEnabled, label)
-	require.Equal(t, v1alpha1.ReasonInstalling, f.ready("ws-1").Reason)
+	require.Equal(t, v1beta1.ReasonInstalling, f.ready("ws-1").Reason)
 	text, label = f.placed("ws-2")
 	require.Empty(t, text+label)
 	require.Nil(t, f.ready("ws-2"))
@@ -157,7 +157,7 @@ func TestReconcile_ConfiguresAndCleansUp(t *testing.T) {
 	require.NoError(t, f.reconcile())
 	require.Equal(t, written, f.statuses, "a second reconcile does not write")
 
-	f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = nil })
+	f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillIfCommands = nil })
 	require.NoError(t, f.reconcile())
 	require.NoError(t, f.reconcile())
 	text, label = f.placed("ws-1")
@@ -170,7 +170,7 @@ func TestReconcile_OutageCostsOneStatusWritePerMachine(t *testing.T) {
 	require.NoError(t, f.reconcile())
 	require.NoError(t, f.reconcile())
 	before := f.statuses
-	f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = []string{"idea"} })
+	f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillIfCommands = []string{"idea"} })
 	port := 50000
 	reset := func() error {
 		port++
@@ -185,7 +185,7 @@ func TestReconcile_OutageCostsOneStatusWritePerMachine(t *testing.T) {
 		require.NoError(t, f.reconcile())
 	}
 	require.Equal(t, 2, f.statuses-before)
-	require.Equal(t, v1alpha1.ReasonUnreachable, f.ready("ws-1").Reason)
+	require.Equal(t, v1beta1.ReasonUnreachable, f.ready("ws-1").Reason)
 
 	f.refuse = func() error { return nil }
 	f.connect()
@@ -198,21 +198,21 @@ func TestReconcile_RefusedWriteIsACondition(t *testing.T) {
 	f := newFixture(t, machineNamed("ws-1", "java"))
 	f.refuse = func() error { return apierrors.NewForbidden(corev1.Resource("configmaps"), "x", errors.New("quota")) }
 	require.ErrorContains(t, f.reconcile(), "quota")
-	require.Equal(t, v1alpha1.ReasonNotProjected, f.ready("ws-1").Reason)
+	require.Equal(t, v1beta1.ReasonNotProjected, f.ready("ws-1").Reason)
 	require.Contains(t, f.ready("ws-1").Message, "rejected the request: Forbidden")
 }
 
 // removals are the kinds of removal without drain, as changes of the status.
 var removals = map[string]struct {
-	begin, end func(*v1alpha1.ScheduledMachineStatus)
+	begin, end func(*v1beta1.ScheduledMachineStatus)
 }{
 	"reclaim": {
-		func(s *v1alpha1.ScheduledMachineStatus) { s.Reclaim = &v1alpha1.ReclaimStatus{ID: "1"} },
-		func(s *v1alpha1.ScheduledMachineStatus) { s.Reclaim.MachineGoneAt = new(metav1.NowMicro()) },
+		func(s *v1beta1.ScheduledMachineStatus) { s.Reclaim = &v1beta1.ReclaimStatus{ID: "1"} },
+		func(s *v1beta1.ScheduledMachineStatus) { s.Reclaim.MachineGoneAt = new(metav1.NowMicro()) },
 	},
 	"kill switch": {
-		func(s *v1alpha1.ScheduledMachineStatus) { s.Termination = &v1alpha1.Removal{} },
-		func(s *v1alpha1.ScheduledMachineStatus) { s.Termination.MachineGoneAt = new(metav1.NowMicro()) },
+		func(s *v1beta1.ScheduledMachineStatus) { s.Termination = &v1beta1.Removal{} },
+		func(s *v1beta1.ScheduledMachineStatus) { s.Termination.MachineGoneAt = new(metav1.NowMicro()) },
 	},
 }
 
@@ -220,7 +220,7 @@ func TestReconcile_InstallsNoAgentDuringRemoval(t *testing.T) {
 	for name, tt := range removals {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, machineNamed("ws-1", "java"), machineNamed("ws-2", "java"))
-			f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { tt.begin(&sm.Status) })
+			f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { tt.begin(&sm.Status) })
 			require.NoError(t, f.reconcile())
 			text, label := f.placed("ws-1")
 			require.Empty(t, text+label)
@@ -236,7 +236,7 @@ func TestReconcile_SkipsMachineDuringRemoval(t *testing.T) {
 			f := newFixture(t, machineNamed("ws-1", "java"))
 			require.NoError(t, f.reconcile())
 			require.NoError(t, f.reconcile())
-			f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { tt.begin(&sm.Status) })
+			f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { tt.begin(&sm.Status) })
 			written := f.statuses
 			require.NoError(t, f.child.Delete(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}}))
 			require.NoError(t, f.reconcile())
@@ -244,11 +244,11 @@ func TestReconcile_SkipsMachineDuringRemoval(t *testing.T) {
 			require.NotEmpty(t, text)
 			require.Equal(t, written, f.statuses)
 
-			f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { tt.end(&sm.Status) })
+			f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { tt.end(&sm.Status) })
 			require.NoError(t, f.reconcile())
 			text, _ = f.placed("ws-1")
 			require.Empty(t, text)
-			require.Equal(t, v1alpha1.ReasonNoNode, f.ready("ws-1").Reason)
+			require.Equal(t, v1beta1.ReasonNoNode, f.ready("ws-1").Reason)
 		})
 	}
 }
@@ -271,11 +271,11 @@ func TestCleanup_RemovesAllObjects(t *testing.T) {
 // staleCache is the client of a manager whose watch of ScheduledMachines has stalled.
 type staleCache struct {
 	client.Client
-	machines v1alpha1.ScheduledMachineList
+	machines v1beta1.ScheduledMachineList
 }
 
 func (c staleCache) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	if machines, ok := list.(*v1alpha1.ScheduledMachineList); ok {
+	if machines, ok := list.(*v1beta1.ScheduledMachineList); ok {
 		c.machines.DeepCopyInto(machines)
 		return nil
 	}
@@ -283,7 +283,7 @@ func (c staleCache) List(ctx context.Context, list client.ObjectList, opts ...cl
 }
 
 func (c staleCache) Get(ctx context.Context, key client.ObjectKey, object client.Object, opts ...client.GetOption) error {
-	if machine, ok := object.(*v1alpha1.ScheduledMachine); ok {
+	if machine, ok := object.(*v1beta1.ScheduledMachine); ok {
 		c.machines.Items[0].DeepCopyInto(machine)
 		return nil
 	}
@@ -294,10 +294,10 @@ func TestReport_RetriesWithStaleCache(t *testing.T) {
 	f := newFixture(t, machineNamed("ws-1", "java"))
 	stale := staleCache{Client: f.management}
 	require.NoError(t, f.management.List(t.Context(), &stale.machines))
-	f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase = v1alpha1.PhaseActive })
+	f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { sm.Status.Phase = v1beta1.PhaseActive })
 	f.Client = stale
 	require.NoError(t, f.reconcile())
-	require.Equal(t, v1alpha1.ReasonInstalling, f.ready("ws-1").Reason)
+	require.Equal(t, v1beta1.ReasonInstalling, f.ready("ws-1").Reason)
 }
 
 // A removal begins after the pass has listed the ScheduledMachines.
@@ -306,8 +306,8 @@ func TestReport_DoesNotWriteWhileAMachineIsRemoved(t *testing.T) {
 	require.NoError(t, f.reconcile())
 	listed, err := f.readDesired(t.Context(), childKey("child"), newObserved("", nil, nil, nil))
 	require.NoError(t, err)
-	f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) {
-		sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "1", Removal: v1alpha1.Removal{ObservedAt: metav1.NowMicro()}}
+	f.update("ws-1", func(sm *v1beta1.ScheduledMachine) {
+		sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "1", Removal: v1beta1.Removal{ObservedAt: metav1.NowMicro()}}
 	})
 	before, requests := f.statuses, 0
 	f.Live = interceptor.NewClient(f.management, interceptor.Funcs{
@@ -337,11 +337,11 @@ func TestReport_DoesNotConfirmAnOutdatedList(t *testing.T) {
 		require.NoError(t, err)
 		listed, err := f.readDesired(t.Context(), childKey("child"), seen)
 		require.NoError(t, err)
-		f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = []string{"java", "idea"} })
+		f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillIfCommands = []string{"java", "idea"} })
 		if stalled {
 			f.Client = interceptor.NewClient(f.management, interceptor.Funcs{
 				Get: func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, into client.Object, _ ...client.GetOption) error {
-					listed[0].sm.DeepCopyInto(into.(*v1alpha1.ScheduledMachine))
+					listed[0].sm.DeepCopyInto(into.(*v1beta1.ScheduledMachine))
 					return nil
 				},
 			})
@@ -357,12 +357,12 @@ func TestNodeGone_SavesStatusWrite(t *testing.T) {
 	f := newFixture(t, machineNamed("ws-1", "java", "idea"))
 	require.NoError(t, f.reconcile())
 	require.NoError(t, f.child.Delete(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}}))
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, f.management.Get(t.Context(), client.ObjectKey{Namespace: "team-a", Name: "ws-1"}, sm))
 	NodeGone(sm)
 	require.NoError(t, f.management.Status().Update(t.Context(), sm))
 	before := f.statuses
 	require.NoError(t, f.reconcile())
-	require.Equal(t, v1alpha1.ReasonNoNode, f.ready("ws-1").Reason)
+	require.Equal(t, v1beta1.ReasonNoNode, f.ready("ws-1").Reason)
 	require.Equal(t, before, f.statuses)
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/events"
 )
 
@@ -26,7 +26,7 @@ func (r *Reconciler) report(ctx context.Context, all []desired, seen *observed, 
 		err := r.condition(ctx, d, seen, unreachable)
 		if apierrors.IsConflict(err) {
 			// The watch that feeds the cache may have stalled.
-			live := &v1alpha1.ScheduledMachine{}
+			live := &v1beta1.ScheduledMachine{}
 			if err = r.Live.Get(ctx, client.ObjectKeyFromObject(d.sm), live); err == nil {
 				err = r.conditionOf(ctx, live, d, seen, unreachable)
 			}
@@ -52,7 +52,7 @@ func same(before, condition *metav1.Condition) bool {
 
 // conditionOf is condition for a newer ScheduledMachine. If its spec has changed, the configuration of
 // the agent is outdated, and the next pass sets the condition.
-func (r *Reconciler) conditionOf(ctx context.Context, latest *v1alpha1.ScheduledMachine, d desired, seen *observed, unreachable error) error {
+func (r *Reconciler) conditionOf(ctx context.Context, latest *v1beta1.ScheduledMachine, d desired, seen *observed, unreachable error) error {
 	changed := latest.Generation != d.sm.Generation || latest.UID != d.sm.UID
 	if changed && !beingRemoved(latest) {
 		return errStale
@@ -63,8 +63,8 @@ func (r *Reconciler) conditionOf(ctx context.Context, latest *v1alpha1.Scheduled
 
 // latest returns the current ScheduledMachine. The pass may have written to the child cluster for
 // seconds since it listed the ScheduledMachines, and a removal may have begun meanwhile.
-func (r *Reconciler) latest(ctx context.Context, listed *v1alpha1.ScheduledMachine) (*v1alpha1.ScheduledMachine, error) {
-	cached := &v1alpha1.ScheduledMachine{}
+func (r *Reconciler) latest(ctx context.Context, listed *v1beta1.ScheduledMachine) (*v1beta1.ScheduledMachine, error) {
+	cached := &v1beta1.ScheduledMachine{}
 	if err := r.Latest.Get(ctx, client.ObjectKeyFromObject(listed), cached); err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (r *Reconciler) condition(ctx context.Context, d desired, seen *observed, u
 	if beingRemoved(d.sm) {
 		return nil // package emergency writes this status until the removal is complete
 	}
-	before := meta.FindStatusCondition(d.sm.Status.Conditions, v1alpha1.ConditionAgentReady)
+	before := meta.FindStatusCondition(d.sm.Status.Conditions, v1beta1.ConditionAgentReady)
 	condition := d.agentReady(seen, unreachable, before)
 	if same(before, condition) {
 		return nil
@@ -96,7 +96,7 @@ func (r *Reconciler) condition(ctx context.Context, d desired, seen *observed, u
 	if condition != nil {
 		meta.SetStatusCondition(&changed.Status.Conditions, *condition)
 	} else {
-		meta.RemoveStatusCondition(&changed.Status.Conditions, v1alpha1.ConditionAgentReady)
+		meta.RemoveStatusCondition(&changed.Status.Conditions, v1beta1.ConditionAgentReady)
 	}
 	if err := r.Client.Status().Patch(ctx, changed, client.MergeFromWithOptions(d.sm, client.MergeFromWithOptimisticLock{})); err != nil {
 		return err

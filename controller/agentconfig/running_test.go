@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // report has the agent on a Node report that it is armed.
@@ -44,10 +44,10 @@ func TestReconcile_ReportsProgramsThatAlreadyRunOnce(t *testing.T) {
 	}
 	each(func(name string) { f.join(machineNamed(name, before...)) })
 	each(func(name string) { f.report(name, before) })
-	require.Equal(t, v1alpha1.ReasonArmed, f.ready("ws-0").Reason)
+	require.Equal(t, v1beta1.ReasonArmed, f.ready("ws-0").Reason)
 
 	each(func(name string) {
-		f.update(name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = after })
+		f.update(name, func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillIfCommands = after })
 	})
 	require.Empty(t, f.events())
 	each(func(name string) { f.report(name, after, "java") })
@@ -55,7 +55,7 @@ func TestReconcile_ReportsProgramsThatAlreadyRunOnce(t *testing.T) {
 	require.Len(t, f.events(), fleet)
 	each(func(name string) {
 		require.Equal(t, metav1.ConditionTrue, f.ready(name).Status)
-		require.Equal(t, v1alpha1.ReasonAlreadyRunning, f.ready(name).Reason)
+		require.Equal(t, v1beta1.ReasonAlreadyRunning, f.ready(name).Reason)
 	})
 
 	f.report("ws-0", after, "idea", "java")
@@ -63,6 +63,6 @@ func TestReconcile_ReportsProgramsThatAlreadyRunOnce(t *testing.T) {
 	require.Len(t, f.events(), 1, "another program")
 	f.report("ws-0", after)
 	require.NoError(t, f.reconcile())
-	require.Equal(t, v1alpha1.ReasonArmed, f.ready("ws-0").Reason)
+	require.Equal(t, v1beta1.ReasonArmed, f.ready("ws-0").Reason)
 	require.Empty(t, f.events())
 }

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/queueing"
@@ -27,7 +27,7 @@ import (
 // every machine has its agent. It finds objects by name and by index.
 type fleet struct {
 	client.Client
-	scheduled []v1alpha1.ScheduledMachine
+	scheduled []v1beta1.ScheduledMachine
 	machines  []unstructured.Unstructured
 	nodes     []corev1.Node
 	configs   []corev1.ConfigMap
@@ -63,7 +63,7 @@ func (f *fleet) Get(_ context.Context, key client.ObjectKey, into client.Object,
 	}
 	f.read++
 	switch into := into.(type) {
-	case *v1alpha1.ScheduledMachine:
+	case *v1beta1.ScheduledMachine:
 		*into = f.scheduled[i]
 	case *corev1.Node:
 		*into = f.nodes[i]
@@ -74,7 +74,7 @@ func (f *fleet) Get(_ context.Context, key client.ObjectKey, into client.Object,
 func (f *fleet) List(_ context.Context, into client.ObjectList, opts ...client.ListOption) error {
 	options := (&client.ListOptions{}).ApplyOptions(opts)
 	switch into := into.(type) {
-	case *v1alpha1.ScheduledMachineList:
+	case *v1beta1.ScheduledMachineList:
 		if options.FieldSelector != nil {
 			if node, is := options.FieldSelector.RequiresExactMatch("status.nodeNames"); is {
 				into.Items = f.referringTo(node)
@@ -96,13 +96,13 @@ func (f *fleet) List(_ context.Context, into client.ObjectList, opts ...client.L
 }
 
 func lengthOf(list client.ObjectList) int {
-	if all, ok := list.(*v1alpha1.ScheduledMachineList); ok {
+	if all, ok := list.(*v1beta1.ScheduledMachineList); ok {
 		return len(all.Items)
 	}
 	return 0
 }
 
-func (f *fleet) referringTo(node string) []v1alpha1.ScheduledMachine {
+func (f *fleet) referringTo(node string) []v1beta1.ScheduledMachine {
 	i, ok := f.index[node]
 	if !ok {
 		return nil
@@ -119,7 +119,7 @@ type statusOf struct {
 }
 
 func (s statusOf) Patch(_ context.Context, object client.Object, _ client.Patch, _ ...client.SubResourcePatchOption) error {
-	s.scheduled[s.index[object.GetName()]] = *object.(*v1alpha1.ScheduledMachine)
+	s.scheduled[s.index[object.GetName()]] = *object.(*v1beta1.ScheduledMachine)
 	return nil
 }
 

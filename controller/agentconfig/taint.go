@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -24,7 +24,7 @@ func stateOf(node *childcluster.Node) reclaim.AgentState {
 // mayTakePods reports whether the agent protects the owner, or an administrator has opted out.
 func (d desired) mayTakePods() bool {
 	check, _ := d.sm.AgentCheck()
-	if check == v1alpha1.AgentCheckOff || d.optedOut() {
+	if check == v1beta1.AgentCheckOff || d.optedOut() {
 		return true
 	}
 	state := stateOf(d.node)
@@ -33,8 +33,8 @@ func (d desired) mayTakePods() bool {
 
 func (d desired) acceptsList(state reclaim.AgentState) bool {
 	check, _ := d.sm.AgentCheck()
-	ownListAllowed := state.OwnList && check != v1alpha1.AgentCheckCurrentList
-	return state.ConfigHash == d.list.hash || check == v1alpha1.AgentCheckOwnList || ownListAllowed
+	ownListAllowed := state.OwnList && check != v1beta1.AgentCheckCurrentList
+	return state.ConfigHash == d.list.hash || check == v1beta1.AgentCheckOwnList || ownListAllowed
 }
 
 // planTaints returns one sequence for each Node whose taint has to change.

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/setup"
@@ -40,7 +40,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Name:       "agentconfig",
 		Reconciler: r.Wrap("agentconfig", r),
 		Watches: []setup.Watch{
-			{Object: &v1alpha1.ScheduledMachine{}, Handler: enqueueCluster(clusterOf), Predicates: []predicate.Predicate{predicate.Funcs{UpdateFunc: machineMatters}}},
+			{Object: &v1beta1.ScheduledMachine{}, Handler: enqueueCluster(clusterOf), Predicates: []predicate.Predicate{predicate.Funcs{UpdateFunc: machineMatters}}},
 			{Object: capi.EmptyMachine(), Handler: enqueueCluster(r.clusterOfMachine), Predicates: []predicate.Predicate{predicate.Funcs{UpdateFunc: mappingMatters}}},
 		},
 		Sources: []source.Source{source.Func(r.watchChildren)},
@@ -90,14 +90,14 @@ func enqueueCluster(cluster func(context.Context, client.Object) (childcluster.C
 }
 
 func clusterOf(_ context.Context, o client.Object) (childcluster.ClusterKey, bool) {
-	return childcluster.Key(o.(*v1alpha1.ScheduledMachine)), true
+	return childcluster.Key(o.(*v1beta1.ScheduledMachine)), true
 }
 
 // clusterOfMachine returns false for the Machine of a ScheduledMachine that is being removed. The
 // end of the removal enqueues the cluster.
 func (r *Reconciler) clusterOfMachine(ctx context.Context, o client.Object) (childcluster.ClusterKey, bool) {
 	name, _, _ := unstructured.NestedString(o.(*unstructured.Unstructured).Object, "spec", "clusterName")
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	if err := r.Client.Get(ctx, client.ObjectKeyFromObject(o), sm, client.UnsafeDisableDeepCopy); err != nil {
 		return childcluster.ClusterKey{Namespace: o.GetNamespace(), Name: name}, true
 	}
@@ -108,20 +108,20 @@ func (r *Reconciler) clusterOfMachine(ctx context.Context, o client.Object) (chi
 // hundred leave at once, their Nodes would otherwise enqueue the cluster all the time.
 func (r *Reconciler) nodeBeingRemoved(ctx context.Context, key childcluster.ClusterKey, old, node *childcluster.Node) bool {
 	owners, err := childcluster.OwnersOf(ctx, r.Client, key, cmp.Or(node, old).Name)
-	return err == nil && len(owners) > 0 && !slices.ContainsFunc(owners, func(sm *v1alpha1.ScheduledMachine) bool { return !beingRemoved(sm) })
+	return err == nil && len(owners) > 0 && !slices.ContainsFunc(owners, func(sm *v1beta1.ScheduledMachine) bool { return !beingRemoved(sm) })
 }
 
 // machineMatters reports whether a ScheduledMachine event can matter. Status updates of other
 // reconcilers and changes during a removal do not; the end of the removal does.
 func machineMatters(e event.UpdateEvent) bool {
-	old, sm := e.ObjectOld.(*v1alpha1.ScheduledMachine), e.ObjectNew.(*v1alpha1.ScheduledMachine)
+	old, sm := e.ObjectOld.(*v1beta1.ScheduledMachine), e.ObjectNew.(*v1beta1.ScheduledMachine)
 	if beingRemoved(sm) {
 		return false
 	}
-	checkChanged := old.Annotations[v1alpha1.AgentCheckAnnotation] != sm.Annotations[v1alpha1.AgentCheckAnnotation]
+	checkChanged := old.Annotations[v1beta1.AgentCheckAnnotation] != sm.Annotations[v1beta1.AgentCheckAnnotation]
 	return old.Generation != sm.Generation || checkChanged || beingRemoved(old) || !equality.Semantic.DeepEqual(
-		meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionAgentReady),
-		meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady))
+		meta.FindStatusCondition(old.Status.Conditions, v1beta1.ConditionAgentReady),
+		meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionAgentReady))
 }
 
 // mappingMatters reports whether a Machine event changes its owner or its Node.
@@ -129,7 +129,7 @@ func mappingMatters(e event.UpdateEvent) bool {
 	before, _ := capi.NodeRef(e.ObjectOld.(*unstructured.Unstructured))
 	after, _ := capi.NodeRef(e.ObjectNew.(*unstructured.Unstructured))
 	return before != after || e.ObjectOld.GetUID() != e.ObjectNew.GetUID() ||
-		e.ObjectOld.GetAnnotations()[v1alpha1.OwnerUIDAnnotation] != e.ObjectNew.GetAnnotations()[v1alpha1.OwnerUIDAnnotation]
+		e.ObjectOld.GetAnnotations()[v1beta1.OwnerUIDAnnotation] != e.ObjectNew.GetAnnotations()[v1beta1.OwnerUIDAnnotation]
 }
 
 // nodeMatters reports whether a Node event can matter. Heartbeats do not.

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -63,11 +63,11 @@ func TestWatches_RemovalEnqueuesTheClusterOnlyAtItsEnd(t *testing.T) {
 		return q.added - before
 	}
 	require.Equal(t, 2, change())
-	f.update("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Status.Reclaim = &v1alpha1.ReclaimStatus{} })
+	f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { sm.Status.Reclaim = &v1beta1.ReclaimStatus{} })
 	require.Zero(t, change())
 
 	idle, removed := machineNamed("ws-1"), machineNamed("ws-1")
-	removed.Status.Reclaim = &v1alpha1.ReclaimStatus{}
+	removed.Status.Reclaim = &v1beta1.ReclaimStatus{}
 	require.False(t, machineMatters(event.UpdateEvent{ObjectOld: idle, ObjectNew: removed}))
 	require.False(t, machineMatters(event.UpdateEvent{ObjectOld: removed, ObjectNew: removed}))
 	require.True(t, machineMatters(event.UpdateEvent{ObjectOld: removed, ObjectNew: idle}))

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // GetMachine returns the Machine with that name, or nil if it does not exist.
@@ -40,16 +40,16 @@ func ListMachines(ctx context.Context, c client.Reader, namespace string) ([]uns
 // IsAlone reports whether a Machine is lent, and there is no ScheduledMachine with its name. That
 // happens if a finalizer was removed, and for a while during a restore.
 func IsAlone(ctx context.Context, c client.Reader, machine client.Object) bool {
-	return IsLent(machine) && apierrors.IsNotFound(c.Get(ctx, client.ObjectKeyFromObject(machine), &v1alpha1.ScheduledMachine{}, client.UnsafeDisableDeepCopy))
+	return IsLent(machine) && apierrors.IsNotFound(c.Get(ctx, client.ObjectKeyFromObject(machine), &v1beta1.ScheduledMachine{}, client.UnsafeDisableDeepCopy))
 }
 
 // IsUnmanaged reports whether a Machine is alone, or the ScheduledMachine with its name cannot adopt it.
 func IsUnmanaged(ctx context.Context, c client.Reader, machine client.Object) bool {
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	if err := c.Get(ctx, client.ObjectKeyFromObject(machine), sm, client.UnsafeDisableDeepCopy); err != nil || !IsLent(machine) {
 		return IsLent(machine) && apierrors.IsNotFound(err)
 	}
-	return !OwnedBy(machine, sm) && (sm.Spec.ClusterName != machine.GetLabels()[ClusterNameLabel] || sm.Status.Phase == v1alpha1.PhaseError)
+	return !OwnedBy(machine, sm) && (sm.Spec.ClusterName != machine.GetLabels()[ClusterNameLabel] || sm.Status.Phase == v1beta1.PhaseError)
 }
 
 // ListUnowned returns the lent Machines of a Cluster that are alone, or that the ScheduledMachine
@@ -57,7 +57,7 @@ func IsUnmanaged(ctx context.Context, c client.Reader, machine client.Object) bo
 func ListUnowned(ctx context.Context, c client.Reader, namespace, clusterName string) ([]*unstructured.Unstructured, error) {
 	machines, err := ListMachines(ctx, c, namespace)
 	var unowned []*unstructured.Unstructured
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	for i := range machines {
 		machine := &machines[i]
 		if cluster(machine) != clusterName || !IsLent(machine) {
@@ -97,7 +97,7 @@ func MachineOwner(_ context.Context, machine client.Object) []reconcile.Request 
 }
 
 // GetCluster returns the Cluster of a ScheduledMachine, or nil if it does not exist.
-func GetCluster(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
+func GetCluster(ctx context.Context, c client.Reader, sm *v1beta1.ScheduledMachine) (*unstructured.Unstructured, error) {
 	cluster := EmptyCluster()
 	name := types.NamespacedName{Namespace: sm.Namespace, Name: sm.Spec.ClusterName}
 	err := c.Get(ctx, name, cluster)
@@ -118,7 +118,7 @@ func EmptyCluster() *unstructured.Unstructured {
 }
 
 // ReadIdentity is Identify for the Machines of a reader. It lists them only if they can matter.
-func ReadIdentity(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (Identity, error) {
+func ReadIdentity(ctx context.Context, c client.Reader, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured) (Identity, error) {
 	if id := Identify(sm, machine, nil); id.Mapped == machine.GetName() {
 		return id, nil
 	}

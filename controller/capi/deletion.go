@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 const (
@@ -40,34 +40,34 @@ type Holdup struct {
 
 // ExplainDeletion returns why a deleted Machine still exists. cluster is nil if the Cluster does
 // not exist. infrastructure comes from GetStuckInfrastructure.
-func ExplainDeletion(sm *v1alpha1.ScheduledMachine, machine, cluster, infrastructure *unstructured.Unstructured) Holdup {
+func ExplainDeletion(sm *v1beta1.ScheduledMachine, machine, cluster, infrastructure *unstructured.Unstructured) Holdup {
 	deletion, _ := DeletionOf(machine)
 	switch {
 	case cluster == nil:
-		return stuck(v1alpha1.ReasonClusterGone, "Cluster %s does not exist, and Cluster API does not delete a Machine without it. When the host is clean: %s",
+		return stuck(v1beta1.ReasonClusterGone, "Cluster %s does not exist, and Cluster API does not delete a Machine without it. When the host is clean: %s",
 			sm.Spec.ClusterName, DropFinalizers(machine))
 	case Paused(cluster):
-		return stuck(v1alpha1.ReasonPaused, "Cluster %s is paused, so Cluster API does not delete its Machines and the host is not cleaned. "+Resume, sm.Spec.ClusterName)
+		return stuck(v1beta1.ReasonPaused, "Cluster %s is paused, so Cluster API does not delete its Machines and the host is not cleaned. "+Resume, sm.Spec.ClusterName)
 	case Paused(machine):
-		return stuck(v1alpha1.ReasonPaused, "Machine %s is paused, so Cluster API does not delete it. "+Resume, machine.GetName())
+		return stuck(v1beta1.ReasonPaused, "Machine %s is paused, so Cluster API does not delete it. "+Resume, machine.GetName())
 	case len(deletion.Hooks) > 0:
-		return stuck(v1alpha1.ReasonDeletionHook, "The deletion of Machine %s is blocked by the annotation %s. The client that set it removes it when its work is done",
+		return stuck(v1beta1.ReasonDeletionHook, "The deletion of Machine %s is blocked by the annotation %s. The client that set it removes it when its work is done",
 			machine.GetName(), strings.Join(deletion.Hooks, ", "))
 	case infrastructure != nil && infrastructure.GetDeletionTimestamp() != nil && len(infrastructure.GetFinalizers()) > 0:
-		return stuck(v1alpha1.ReasonInfrastructureStuck, "%s %s still has the finalizer %s: %s. To abandon the host without cleaning it: %s",
+		return stuck(v1beta1.ReasonInfrastructureStuck, "%s %s still has the finalizer %s: %s. To abandon the host without cleaning it: %s",
 			infrastructure.GetKind(), infrastructure.GetName(), strings.Join(infrastructure.GetFinalizers(), ", "), stuckReason(machine), DropFinalizers(infrastructure))
 	case len(machine.GetFinalizers()) > 0 && !slices.Contains(machine.GetFinalizers(), machineFinalizer):
-		return stuck(v1alpha1.ReasonMachineDeleting, AwaitingMachine+": it still has the finalizer %s, which the client that set it has to remove",
+		return stuck(v1beta1.ReasonMachineDeleting, AwaitingMachine+": it still has the finalizer %s, which the client that set it has to remove",
 			strings.Join(machine.GetFinalizers(), ", "))
 	}
-	return Holdup{Reason: v1alpha1.ReasonMachineDeleting, Message: progress(sm, machine, deletion)}
+	return Holdup{Reason: v1beta1.ReasonMachineDeleting, Message: progress(sm, machine, deletion)}
 }
 
 func stuck(reason, format string, args ...any) Holdup {
 	return Holdup{Reason: reason, Message: fmt.Sprintf(format, args...), Stuck: true}
 }
 
-func progress(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, deletion Deletion) string {
+func progress(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, deletion Deletion) string {
 	text := AwaitingMachine
 	if deletion.Message != "" {
 		text += ": " + reclaim.CleanReason(deletion.Message)
@@ -97,7 +97,7 @@ func DropFinalizers(object *unstructured.Unstructured) string {
 
 // BootstrapOf returns the bootstrap object to read: the one that the Machine refers to or, if
 // machine is nil, the one of the template.
-func BootstrapOf(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func BootstrapOf(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	object, err := toRead(sm, sm.Spec.BootstrapSpec, "spec.bootstrapSpec")
 	if err == nil && machine != nil {
 		referTo(object, BootstrapName(machine), BootstrapKind(machine))
@@ -106,7 +106,7 @@ func BootstrapOf(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructur
 }
 
 // InfrastructureOf returns the infrastructure object to read, in the same way.
-func InfrastructureOf(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func InfrastructureOf(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	object, err := toRead(sm, sm.Spec.InfrastructureSpec, "spec.infrastructureSpec")
 	if err == nil && machine != nil {
 		referTo(object, InfrastructureName(machine), InfrastructureKind(machine))
@@ -116,7 +116,7 @@ func InfrastructureOf(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstr
 
 // toRead returns an object with the template's spec. It has neither the hash nor the host's scripts,
 // which are too costly to build in every reconcile.
-func toRead(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, path string) (*unstructured.Unstructured, error) {
+func toRead(sm *v1beta1.ScheduledMachine, template v1beta1.ObjectTemplate, path string) (*unstructured.Unstructured, error) {
 	spec, err := specOf(template, path)
 	if err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func referTo(object *unstructured.Unstructured, name string, kind schema.GroupKi
 // GetOwned reads a bootstrap or infrastructure object. It returns nil if the object does not exist
 // or belongs neither to the ScheduledMachine nor to its Machine. A forbidden kind counts as
 // missing, because the controller could not create it either.
-func GetOwned(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachine, machine, object *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func GetOwned(ctx context.Context, c client.Reader, sm *v1beta1.ScheduledMachine, machine, object *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	err := c.Get(ctx, client.ObjectKeyFromObject(object), object)
 	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || meta.IsNoMatchError(err) {
 		return nil, nil
@@ -154,7 +154,7 @@ func GetOwned(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachin
 
 // GetStuckInfrastructure reads the infrastructure object of a Machine that was deleted more than
 // StuckDelay ago. Otherwise it returns nil.
-func GetStuckInfrastructure(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, now time.Time) (*unstructured.Unstructured, error) {
+func GetStuckInfrastructure(ctx context.Context, c client.Reader, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, now time.Time) (*unstructured.Unstructured, error) {
 	deletion, deleted := DeletionOf(machine)
 	if !deleted || now.Before(deletion.Since.Add(StuckDelay)) {
 		return nil, nil
@@ -163,7 +163,7 @@ func GetStuckInfrastructure(ctx context.Context, c client.Reader, sm *v1alpha1.S
 }
 
 // GetInfrastructure is GetOwned for the infrastructure object of a Machine.
-func GetInfrastructure(ctx context.Context, c client.Reader, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func GetInfrastructure(ctx context.Context, c client.Reader, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	object, err := InfrastructureOf(sm, machine)
 	if err != nil {
 		return nil, nil //nolint:nilerr // no object was created from an invalid template

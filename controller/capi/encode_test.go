@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -22,9 +22,9 @@ func read(t *testing.T, file string, into any) {
 	require.NoError(t, yaml.Unmarshal(data, into))
 }
 
-func scheduledMachine(t *testing.T) *v1alpha1.ScheduledMachine {
+func scheduledMachine(t *testing.T) *v1beta1.ScheduledMachine {
 	t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	read(t, "scheduledmachine.yaml", sm)
 	return sm
 }
@@ -62,9 +62,9 @@ func TestMachine_WithoutTemplate(t *testing.T) {
 func TestMachine_ControllerKeysOverrideTemplate(t *testing.T) {
 	sm := scheduledMachine(t)
 	own := Machine(sm)
-	sm.Spec.MachineTemplate.Labels = map[string]string{ClusterNameLabel: "other", v1alpha1.ScheduledMachineLabel: "other"}
+	sm.Spec.MachineTemplate.Labels = map[string]string{ClusterNameLabel: "other", v1beta1.ScheduledMachineLabel: "other"}
 	sm.Spec.MachineTemplate.Annotations = map[string]string{
-		v1alpha1.OwnerUIDAnnotation: "other", ExcludeDrainAnnotation: "other", ExcludeVolumeDetachAnnotation: "other",
+		v1beta1.OwnerUIDAnnotation: "other", ExcludeDrainAnnotation: "other", ExcludeVolumeDetachAnnotation: "other",
 	}
 	machine := Machine(sm)
 	for key := range sm.Spec.MachineTemplate.Labels {
@@ -155,5 +155,5 @@ func TestOutdated_ComparesTemplateHashes(t *testing.T) {
 	require.True(t, Outdated(there, wanted), "a field can have another meaning in another API version")
 	there.SetAnnotations(nil)
 	require.False(t, Outdated(there, wanted), "objects of earlier controllers have no hash")
-	require.NotContains(t, Machine(sm).GetAnnotations(), v1alpha1.TemplateHashAnnotation, "a Machine is never replaced")
+	require.NotContains(t, Machine(sm).GetAnnotations(), v1beta1.TemplateHashAnnotation, "a Machine is never replaced")
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -18,7 +18,7 @@ const (
 )
 
 // lent returns a ScheduledMachine with k0smotron's kinds.
-func lent(t *testing.T, version, bootstrap, infrastructure string) *v1alpha1.ScheduledMachine {
+func lent(t *testing.T, version, bootstrap, infrastructure string) *v1beta1.ScheduledMachine {
 	t.Helper()
 	sm := scheduledMachine(t)
 	sm.Spec.BootstrapSpec = template("bootstrap.cluster.x-k8s.io/"+version, "K0sWorkerConfig", bootstrap)
@@ -26,8 +26,8 @@ func lent(t *testing.T, version, bootstrap, infrastructure string) *v1alpha1.Sch
 	return sm
 }
 
-func template(apiVersion, kind, spec string) v1alpha1.ObjectTemplate {
-	made := v1alpha1.ObjectTemplate{APIVersion: apiVersion, Kind: kind}
+func template(apiVersion, kind, spec string) v1beta1.ObjectTemplate {
+	made := v1beta1.ObjectTemplate{APIVersion: apiVersion, Kind: kind}
 	made.Spec.Raw = []byte(spec)
 	return made
 }
@@ -85,8 +85,8 @@ func TestBootstrap_MergesKubeletFlags(t *testing.T) {
 		{`,"--kubelet-extra-args=--system-reserved=cpu=$(cat n) --v=2"`, "Normal", "10%", "--system-reserved=cpu=$(cat n)," + memory + " --v=2"},
 	} {
 		sm := lent(t, "v1beta2", `{"args":["--debug"`+test.args+`]}`, remoteMachine)
-		sm.Spec.KillIfCommands, sm.Spec.HostPriority, sm.Spec.MemoryReserve = nil, v1alpha1.HostPriority(test.priority), test.reserve
-		sm.Spec.HostIsolation = v1alpha1.HostIsolationMounts
+		sm.Spec.KillIfCommands, sm.Spec.HostPriority, sm.Spec.MemoryReserve = nil, v1beta1.HostPriority(test.priority), test.reserve
+		sm.Spec.HostIsolation = v1beta1.HostIsolationMounts
 		bootstrap, err := Bootstrap(sm)
 		require.NoError(t, err)
 		require.Equal(t, []any{"--debug", `--kubelet-extra-args="` + test.want + `"`}, bootstrap.Object["spec"].(map[string]any)["args"])
@@ -119,7 +119,7 @@ func TestInfrastructure_CleansUpUnlessTheUserDoes(t *testing.T) {
 func TestGetsJoinCheck_OnlyIfK0smotronRunsCommands(t *testing.T) {
 	ask := lent(t, "v1beta2", noSpec, remoteMachine)
 	require.True(t, k0smotron.GetsJoinCheck(ask))
-	others := map[string]*v1alpha1.ScheduledMachine{
+	others := map[string]*v1beta1.ScheduledMachine{
 		"pool":             lent(t, "v1beta2", noSpec, `{"pool":"desks"}`),
 		"provisionJob":     lent(t, "v1beta2", noSpec, `{"address":"192.0.2.17","provisionJob":{}}`),
 		"Windows":          lent(t, "v1beta2", `{"provisioner":{"platform":"windows"}}`, remoteMachine),

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -14,7 +14,7 @@ func TestBootstrap_HostIsolationLimitsDiskAndKeepsHash(t *testing.T) {
 	sm.Spec.KillIfCommands, sm.Spec.MemoryReserve = nil, "0"
 	before, err := Bootstrap(sm)
 	require.NoError(t, err)
-	sm.Spec.HostIsolation = v1alpha1.HostIsolationFiles
+	sm.Spec.HostIsolation = v1beta1.HostIsolationFiles
 	after, err := Bootstrap(sm)
 	require.NoError(t, err)
 	require.Equal(t, []any{`--kubelet-extra-args="` + hostscripts.CgroupFlags + " " + hostscripts.EvictionFlags + ` --v=2"`}, after.Object["spec"].(map[string]any)["args"])
@@ -25,9 +25,9 @@ func TestBootstrap_DedicatedIPReplacesLeftOverObject(t *testing.T) {
 	sm := lent(t, "v1beta2", noSpec, remoteMachine)
 	shared, err := Bootstrap(sm)
 	require.NoError(t, err)
-	sm.Spec.HostNetworking = v1alpha1.HostNetworkingDedicated
+	sm.Spec.HostNetworking = v1beta1.HostNetworkingDedicated
 	dedicated, err := Bootstrap(sm)
 	require.NoError(t, err)
 	require.True(t, Outdated(shared, dedicated), "the host would join in the owner's network")
-	require.Equal(t, dedicated.GetLabels()[v1alpha1.MACAddressLabel], Machine(sm).GetLabels()[v1alpha1.MACAddressLabel])
+	require.Equal(t, dedicated.GetLabels()[v1beta1.MACAddressLabel], Machine(sm).GetLabels()[v1beta1.MACAddressLabel])
 }

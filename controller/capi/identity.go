@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -27,7 +27,7 @@ type Identity struct {
 // A node chooses its own labels, addresses and providerID, by which it is mapped, but not its name.
 // So the Node must have the name of the Machine. With useSystemHostname it has the name of the host;
 // then no other Machine of the Cluster may claim it.
-func Identify(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, others []unstructured.Unstructured) (id Identity) {
+func Identify(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, others []unstructured.Unstructured) (id Identity) {
 	node, mapped := NodeRef(machine)
 	if node == machine.GetName() {
 		return Identity{Mapped: node}
@@ -50,7 +50,7 @@ func Identify(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured,
 }
 
 // MayOwn reports whether a Node can belong to a ScheduledMachine, whose Machine may be gone.
-func MayOwn(sm *v1alpha1.ScheduledMachine, node string, machines []unstructured.Unstructured) bool {
+func MayOwn(sm *v1beta1.ScheduledMachine, node string, machines []unstructured.Unstructured) bool {
 	if i := slices.IndexFunc(machines, func(m unstructured.Unstructured) bool { return m.GetName() == sm.Name }); i >= 0 {
 		if !OwnedBy(&machines[i], sm) {
 			return false
@@ -65,7 +65,7 @@ func MayOwn(sm *v1alpha1.ScheduledMachine, node string, machines []unstructured.
 // rival returns the name of a Machine of another ScheduledMachine that claims a Node, or "". A Machine
 // claims the Node with its name or, with useSystemHostname, the one that it is mapped to. Without a
 // record of that setting, it claims both.
-func rival(sm *v1alpha1.ScheduledMachine, node string, machines []unstructured.Unstructured) string {
+func rival(sm *v1beta1.ScheduledMachine, node string, machines []unstructured.Unstructured) string {
 	for i := range machines {
 		other := &machines[i]
 		mapped, _ := NodeRef(other)
@@ -73,7 +73,7 @@ func rival(sm *v1alpha1.ScheduledMachine, node string, machines []unstructured.U
 		if unrelated := !named && mapped != node; unrelated || other.GetName() == sm.Name || cluster(other) != sm.Spec.ClusterName {
 			continue
 		}
-		hostname := other.GetAnnotations()[v1alpha1.SystemHostnameAnnotation]
+		hostname := other.GetAnnotations()[v1beta1.SystemHostnameAnnotation]
 		byName, byMapping := named && hostname != "true", mapped == node && hostname != "false"
 		if byName || byMapping {
 			return other.GetName()

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestIdentify(t *testing.T) {
@@ -15,7 +15,7 @@ func TestIdentify(t *testing.T) {
 	machine := func(name, hostname, mapped string) unstructured.Unstructured {
 		m := Machine(sm)
 		m.SetName(name)
-		m.SetAnnotations(merge(m.GetAnnotations(), map[string]string{v1alpha1.SystemHostnameAnnotation: hostname}))
+		m.SetAnnotations(merge(m.GetAnnotations(), map[string]string{v1beta1.SystemHostnameAnnotation: hostname}))
 		require.NoError(t, unstructured.SetNestedField(m.Object, mapped, "status", "nodeRef", "name"))
 		return *m
 	}

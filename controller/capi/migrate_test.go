@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestMigrate_MigratesObjectsOfRustVersion(t *testing.T) {
@@ -21,10 +21,10 @@ func TestMigrate_MigratesObjectsOfRustVersion(t *testing.T) {
 		old.SetAnnotations(map[string]string{"example.org/a": "b"})
 		require.True(t, Migrate(old, sm), want.GetKind())
 		annotations := merge(want.GetAnnotations(), map[string]string{"example.org/a": "b"})
-		delete(annotations, v1alpha1.TemplateHashAnnotation) // the template of the old object is unknown
+		delete(annotations, v1beta1.TemplateHashAnnotation) // the template of the old object is unknown
 		if want.GetKind() == "Machine" {
-			annotations[v1alpha1.CleansPodsAnnotation] = "false"
-			annotations[v1alpha1.GuardTakesDeletionsAnnotation] = "false"
+			annotations[v1beta1.CleansPodsAnnotation] = "false"
+			annotations[v1beta1.GuardTakesDeletionsAnnotation] = "false"
 		}
 		require.Equal(t, annotations, old.GetAnnotations(), want.GetKind())
 		require.Equal(t, want.GetLabels(), old.GetLabels(), want.GetKind())

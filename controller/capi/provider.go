@@ -11,17 +11,17 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/json"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // Bootstrap builds the bootstrap object. An error names the invalid field of the ScheduledMachine.
-func Bootstrap(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
+func Bootstrap(sm *v1beta1.ScheduledMachine) (*unstructured.Unstructured, error) {
 	return BootstrapSkipping(sm, nil)
 }
 
 // BootstrapSkipping is Bootstrap for a host that skips the checks from k0smotron.SkippedChecks.
-func BootstrapSkipping(sm *v1alpha1.ScheduledMachine, checks []string) (*unstructured.Unstructured, error) {
+func BootstrapSkipping(sm *v1beta1.ScheduledMachine, checks []string) (*unstructured.Unstructured, error) {
 	if err := cmp.Or(k0smotron.ValidateNetworking(sm), k0smotron.ValidateArguments(sm)); err != nil {
 		return nil, err
 	}
@@ -31,13 +31,13 @@ func BootstrapSkipping(sm *v1alpha1.ScheduledMachine, checks []string) (*unstruc
 	}
 	k0smotron.ExtendBootstrap(sm, object, checks...)
 	if len(checks) > 0 {
-		object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1alpha1.SkippedChecksAnnotation: strings.Join(checks, " ")}))
+		object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1beta1.SkippedChecksAnnotation: strings.Join(checks, " ")}))
 	}
 	return object, nil
 }
 
 // Infrastructure builds the infrastructure object in the same way.
-func Infrastructure(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
+func Infrastructure(sm *v1beta1.ScheduledMachine) (*unstructured.Unstructured, error) {
 	object, err := provided(sm, sm.Spec.InfrastructureSpec, "spec.infrastructureSpec")
 	if err == nil {
 		k0smotron.ExtendInfrastructure(sm, object)
@@ -45,7 +45,7 @@ func Infrastructure(sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, 
 	return object, err
 }
 
-func provided(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, path string) (*unstructured.Unstructured, error) {
+func provided(sm *v1beta1.ScheduledMachine, template v1beta1.ObjectTemplate, path string) (*unstructured.Unstructured, error) {
 	spec, err := specOf(template, path)
 	if err != nil {
 		return nil, err
@@ -60,21 +60,21 @@ func provided(sm *v1alpha1.ScheduledMachine, template v1alpha1.ObjectTemplate, p
 	if err != nil {
 		return nil, fmt.Errorf("%s.spec: %w", path, err)
 	}
-	object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1alpha1.TemplateHashAnnotation: hash}))
+	object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1beta1.TemplateHashAnnotation: hash}))
 	return object, nil
 }
 
 // UnhashedAnnotations returns the annotations that record what a bootstrap object has beyond its
 // template. The Machine gets a copy of them.
 func UnhashedAnnotations() []string {
-	return []string{v1alpha1.RegisteredTaintsAnnotation, v1alpha1.SkippedChecksAnnotation}
+	return []string{v1beta1.RegisteredTaintsAnnotation, v1beta1.SkippedChecksAnnotation}
 }
 
 // RecordSpec annotates a bootstrap or infrastructure object with a hash of its whole spec. Unlike the
 // hash of the template, it covers the host's scripts and their settings.
 func RecordSpec(object *unstructured.Unstructured) {
 	hash, _ := hashOf(object, nil) // all of it was JSON
-	object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1alpha1.JoinSpecAnnotation: hash}))
+	object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1beta1.JoinSpecAnnotation: hash}))
 }
 
 // Outdated reports whether an object was created from another template than wanted. It compares
@@ -87,22 +87,22 @@ func Outdated(there, wanted *unstructured.Unstructured) bool {
 			return true
 		}
 	}
-	if there.GetLabels()[v1alpha1.MACAddressLabel] != wanted.GetLabels()[v1alpha1.MACAddressLabel] {
+	if there.GetLabels()[v1beta1.MACAddressLabel] != wanted.GetLabels()[v1beta1.MACAddressLabel] {
 		return true
 	}
-	was, known := there.GetAnnotations()[v1alpha1.TemplateHashAnnotation]
-	is, hashed := wanted.GetAnnotations()[v1alpha1.TemplateHashAnnotation]
+	was, known := there.GetAnnotations()[v1beta1.TemplateHashAnnotation]
+	is, hashed := wanted.GetAnnotations()[v1beta1.TemplateHashAnnotation]
 	same := was == is
 	// A missing record alone does not justify a deletion that may never complete.
-	spec, recorded := there.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	spec, recorded := there.GetAnnotations()[v1beta1.JoinSpecAnnotation]
 	if recorded || len(there.GetFinalizers()) == 0 || k0smotron.IsUnused(there) {
-		same = same && spec == wanted.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+		same = same && spec == wanted.GetAnnotations()[v1beta1.JoinSpecAnnotation]
 	}
 	return known && hashed && !same
 }
 
 // hashOf returns a hash of the template that does not depend on the order of its fields.
-func hashOf(object *unstructured.Unstructured, metadata *v1alpha1.TemplateMetadata) (string, error) {
+func hashOf(object *unstructured.Unstructured, metadata *v1beta1.TemplateMetadata) (string, error) {
 	parts := []any{object.GetAPIVersion(), object.GetKind(), object.Object["spec"]}
 	if metadata != nil { // other templates keep the hash that released versions stored
 		parts = append(parts, metadata)
@@ -117,7 +117,7 @@ func hashOf(object *unstructured.Unstructured, metadata *v1alpha1.TemplateMetada
 
 // specOf decodes a provider's spec without validating it. The API server does that with the
 // provider's schema.
-func specOf(template v1alpha1.ObjectTemplate, path string) (map[string]any, error) {
+func specOf(template v1beta1.ObjectTemplate, path string) (map[string]any, error) {
 	var spec map[string]any
 	if err := json.Unmarshal(template.Spec.Raw, &spec); err != nil || spec == nil {
 		return nil, fmt.Errorf("%s.spec: must be an object, the spec of the %s to create, for example {version: v1.34.1+k0s.0}", path, template.Kind)

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // OwnedBy reports whether the object belongs to this ScheduledMachine, and not to an earlier one
@@ -20,11 +20,11 @@ import (
 // Annotation and reference hold a UID, which only the API server assigns, so a new ScheduledMachine
 // cannot take over existing objects. To set the UID of a ScheduledMachine on an object, a client
 // needs write access to that object.
-func OwnedBy(object metav1.Object, sm *v1alpha1.ScheduledMachine) bool {
+func OwnedBy(object metav1.Object, sm *v1beta1.ScheduledMachine) bool {
 	if sm.UID == "" || object.GetNamespace() != sm.Namespace {
 		return false
 	}
-	if uid, marked := object.GetAnnotations()[v1alpha1.OwnerUIDAnnotation]; marked {
+	if uid, marked := object.GetAnnotations()[v1beta1.OwnerUIDAnnotation]; marked {
 		return uid == string(sm.UID)
 	}
 	return slices.ContainsFunc(object.GetOwnerReferences(), func(ref metav1.OwnerReference) bool { return controls(ref, sm) })

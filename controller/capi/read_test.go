@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/utils/ptr"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func machineFrom(t *testing.T, text string) *unstructured.Unstructured {
@@ -54,14 +54,14 @@ func TestOwnedBy_ComparesUID(t *testing.T) {
 		"owner removed":      {func(u *unstructured.Unstructured) { u.SetOwnerReferences(nil) }, true},
 		"annotation removed": {func(u *unstructured.Unstructured) { u.SetAnnotations(nil) }, false},
 		"of a deleted ScheduledMachine": {func(u *unstructured.Unstructured) {
-			u.SetAnnotations(map[string]string{v1alpha1.OwnerUIDAnnotation: "0"})
+			u.SetAnnotations(map[string]string{v1beta1.OwnerUIDAnnotation: "0"})
 		}, false},
 		"in another namespace":                                       {func(u *unstructured.Unstructured) { u.SetNamespace("team-b") }, false},
 		"created by the Rust version":                                {func(u *unstructured.Unstructured) { asInRust(u, sm.UID) }, true},
 		"created by the Rust version for a deleted ScheduledMachine": {func(u *unstructured.Unstructured) { asInRust(u, "0") }, false},
 		"created by the Rust version, annotated for another ScheduledMachine": {func(u *unstructured.Unstructured) {
 			asInRust(u, sm.UID)
-			u.SetAnnotations(map[string]string{v1alpha1.OwnerUIDAnnotation: "0"})
+			u.SetAnnotations(map[string]string{v1beta1.OwnerUIDAnnotation: "0"})
 		}, false},
 		"controlled by another kind with that UID": {func(u *unstructured.Unstructured) {
 			asInRust(u, sm.UID)

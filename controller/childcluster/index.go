@@ -6,7 +6,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Fields by which ScheduledMachines are indexed.
@@ -27,8 +27,8 @@ type Index struct {
 // package's documentation.
 func Indexes() []Index {
 	return []Index{
-		{&v1alpha1.ScheduledMachine{}, fieldClusterName, clusterNameOf},
-		{&v1alpha1.ScheduledMachine{}, fieldNodeNames, nodeNamesOf},
+		{&v1beta1.ScheduledMachine{}, fieldClusterName, clusterNameOf},
+		{&v1beta1.ScheduledMachine{}, fieldNodeNames, nodeNamesOf},
 	}
 }
 
@@ -43,13 +43,13 @@ func AddIndexes(ctx context.Context, indexer client.FieldIndexer) error {
 }
 
 func clusterNameOf(object client.Object) []string {
-	return []string{object.(*v1alpha1.ScheduledMachine).Spec.ClusterName}
+	return []string{object.(*v1beta1.ScheduledMachine).Spec.ClusterName}
 }
 
 // nodeNamesOf returns the Nodes that the status refers to. With useSystemHostname they are not
 // named like the machine.
 func nodeNamesOf(object client.Object) []string {
-	status := object.(*v1alpha1.ScheduledMachine).Status
+	status := object.(*v1beta1.ScheduledMachine).Status
 	var names []string
 	if status.NodeRef != nil {
 		names = append(names, status.NodeRef.Name)
@@ -68,7 +68,7 @@ func nodeNamesOf(object client.Object) []string {
 
 // MachinesOf returns the ScheduledMachines of a child cluster. From a cache they must not be
 // changed.
-func MachinesOf(ctx context.Context, scheduled client.Reader, key ClusterKey) ([]*v1alpha1.ScheduledMachine, error) {
+func MachinesOf(ctx context.Context, scheduled client.Reader, key ClusterKey) ([]*v1beta1.ScheduledMachine, error) {
 	machines, err := list(ctx, scheduled, key, client.MatchingFields{fieldClusterName: key.ClusterName()})
 	if err != nil || len(machines) > 0 {
 		return machines, err
@@ -80,12 +80,12 @@ func MachinesOf(ctx context.Context, scheduled client.Reader, key ClusterKey) ([
 
 // SiblingsOf returns the ScheduledMachines that reach the same Cluster with another kubeconfig. From
 // a cache they must not be changed.
-func SiblingsOf(ctx context.Context, scheduled client.Reader, key ClusterKey) ([]*v1alpha1.ScheduledMachine, error) {
-	var found v1alpha1.ScheduledMachineList
+func SiblingsOf(ctx context.Context, scheduled client.Reader, key ClusterKey) ([]*v1beta1.ScheduledMachine, error) {
+	var found v1beta1.ScheduledMachineList
 	if err := scheduled.List(ctx, &found, client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("listing ScheduledMachines in %s: %w", key.Namespace, err)
 	}
-	var siblings []*v1alpha1.ScheduledMachine
+	var siblings []*v1beta1.ScheduledMachine
 	for i := range found.Items {
 		if sm := &found.Items[i]; sm.Spec.ClusterName == key.ClusterName() && Key(sm) != key {
 			siblings = append(siblings, sm)
@@ -96,7 +96,7 @@ func SiblingsOf(ctx context.Context, scheduled client.Reader, key ClusterKey) ([
 
 // OwnersOf returns the ScheduledMachines that a Node may belong to: the one with its name, and
 // those whose status refers to it. The reconciler checks the Machine to decide.
-func OwnersOf(ctx context.Context, scheduled client.Reader, key ClusterKey, node string) ([]*v1alpha1.ScheduledMachine, error) {
+func OwnersOf(ctx context.Context, scheduled client.Reader, key ClusterKey, node string) ([]*v1beta1.ScheduledMachine, error) {
 	owners, err := list(ctx, scheduled, key, client.MatchingFields{fieldNodeNames: node})
 	if err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func OwnersOf(ctx context.Context, scheduled client.Reader, key ClusterKey, node
 			return owners, nil
 		}
 	}
-	named := &v1alpha1.ScheduledMachine{}
+	named := &v1beta1.ScheduledMachine{}
 	err = scheduled.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: node}, named, client.UnsafeDisableDeepCopy)
 	if err != nil {
 		return owners, client.IgnoreNotFound(err)
@@ -117,13 +117,13 @@ func OwnersOf(ctx context.Context, scheduled client.Reader, key ClusterKey, node
 	return owners, nil
 }
 
-func list(ctx context.Context, scheduled client.Reader, key ClusterKey, by ...client.ListOption) ([]*v1alpha1.ScheduledMachine, error) {
-	var found v1alpha1.ScheduledMachineList
+func list(ctx context.Context, scheduled client.Reader, key ClusterKey, by ...client.ListOption) ([]*v1beta1.ScheduledMachine, error) {
+	var found v1beta1.ScheduledMachineList
 	options := append([]client.ListOption{client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy}, by...)
 	if err := scheduled.List(ctx, &found, options...); err != nil {
 		return nil, fmt.Errorf("listing ScheduledMachines in %s: %w", key.Namespace, err)
 	}
-	var machines []*v1alpha1.ScheduledMachine
+	var machines []*v1beta1.ScheduledMachine
 	for i := range found.Items {
 		if Key(&found.Items[i]) == key {
 			machines = append(machines, &found.Items[i])

@@ -7,10 +7,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
-func names(machines []*v1alpha1.ScheduledMachine) []string {
+func names(machines []*v1beta1.ScheduledMachine) []string {
 	names := []string{}
 	for _, sm := range machines {
 		names = append(names, sm.Name)
@@ -20,9 +20,9 @@ func names(machines []*v1alpha1.ScheduledMachine) []string {
 
 func TestOwnersOf_FindsByNameAndByStatus(t *testing.T) {
 	renamed, reclaimed, killed := scheduled("ws-2", "child"), scheduled("ws-3", "child"), scheduled("ws-4", "child")
-	renamed.Status.NodeRef = &v1alpha1.NodeReference{Name: "laptop"}
-	reclaimed.Status.Reclaim = &v1alpha1.ReclaimStatus{Removal: v1alpha1.Removal{NodeName: "desk"}}
-	killed.Status.Termination = &v1alpha1.Removal{NodeName: "desk"}
+	renamed.Status.NodeRef = &v1beta1.NodeReference{Name: "laptop"}
+	reclaimed.Status.Reclaim = &v1beta1.ReclaimStatus{Removal: v1beta1.Removal{NodeName: "desk"}}
+	killed.Status.Termination = &v1beta1.Removal{NodeName: "desk"}
 	c := management(t, scheduled("ws-1", "child"), renamed, reclaimed, killed, scheduled("laptop", "another"))
 	for node, want := range map[string][]string{
 		"ws-1": {"ws-1"}, "ws-2": {"ws-2"}, "laptop": {"ws-2"}, "desk": {"ws-3", "ws-4"}, "stranger": {},
@@ -41,7 +41,7 @@ type counting struct {
 
 func (c *counting) List(ctx context.Context, into client.ObjectList, opts ...client.ListOption) error {
 	err := c.Reader.List(ctx, into, opts...)
-	c.listed += len(into.(*v1alpha1.ScheduledMachineList).Items)
+	c.listed += len(into.(*v1beta1.ScheduledMachineList).Items)
 	return err
 }
 

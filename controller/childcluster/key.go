@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // ClusterKey identifies a connection to a child cluster by the namespace of its ScheduledMachines and
@@ -17,7 +17,7 @@ type ClusterKey types.NamespacedName
 func (k ClusterKey) String() string { return types.NamespacedName(k).String() }
 
 // Key returns the key of a ScheduledMachine's connection.
-func Key(sm *v1alpha1.ScheduledMachine) ClusterKey {
+func Key(sm *v1beta1.ScheduledMachine) ClusterKey {
 	key := ClusterKey{Namespace: sm.Namespace, Name: sm.Spec.ClusterName}
 	if ref := sm.Spec.KubeconfigSecretRef; ref != nil {
 		key.Name += "/" + ref.Name + "/" + cmp.Or(ref.Key, SecretKey)

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Node is what the controller knows of a Node. The informer cache drops all other fields, so it
@@ -95,8 +95,8 @@ func fromStripped(from *corev1.Node) *Node {
 		ProviderID: from.Spec.ProviderID, MachineID: from.Status.NodeInfo.MachineID, KubeletVersion: from.Status.NodeInfo.KubeletVersion,
 		Unschedulable: from.Spec.Unschedulable, OutOfService: slices.ContainsFunc(from.Spec.Taints, IsOutOfService),
 		Requested: from.Annotations[reclaim.AnnotationRequested] == "true", AgentState: from.Annotations[reclaim.AnnotationAgentState],
-		LentTo: from.Annotations[v1alpha1.LentToAnnotation], Unclaimed: from.Annotations[v1alpha1.UnclaimedAnnotation],
-		Suspended: from.Annotations[reclaim.AnnotationSuspended] == "true", MachineName: from.Labels[MachineNameLabel], Cordoned: from.Annotations[v1alpha1.CordonedAnnotation] == "true", stripped: from,
+		LentTo: from.Annotations[v1beta1.LentToAnnotation], Unclaimed: from.Annotations[v1beta1.UnclaimedAnnotation],
+		Suspended: from.Annotations[reclaim.AnnotationSuspended] == "true", MachineName: from.Labels[MachineNameLabel], Cordoned: from.Annotations[v1beta1.CordonedAnnotation] == "true", stripped: from,
 	}
 	n.ProjectedBy, n.Marked = from.Annotations[reclaim.LabelProjectedBy]
 	n.AgentLabel, n.Labelled = from.Labels[reclaim.LabelAgent]

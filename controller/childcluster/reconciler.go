@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/setup"
 )
@@ -62,7 +62,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Name:       "childcluster",
 		Reconciler: r.Wrap("childcluster", r),
 		Watches: []setup.Watch{
-			{Object: &v1alpha1.ScheduledMachine{}, Handler: handler.EnqueueRequestsFromMapFunc(clusterOfMachine),
+			{Object: &v1beta1.ScheduledMachine{}, Handler: handler.EnqueueRequestsFromMapFunc(clusterOfMachine),
 				Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}}},
 			{Object: capi.EmptyMachine(), Handler: handler.EnqueueRequestsFromMapFunc(r.clusterOfLoneMachine)},
 			{Object: &corev1.Secret{}, Handler: handler.EnqueueRequestsFromMapFunc(clusterOfSecret)},
@@ -84,7 +84,7 @@ func (r *Reconciler) enqueueRechecks(_ context.Context, queue workqueue.TypedRat
 // clusterOfMachine also returns the connection that a Machine needs if its ScheduledMachine, and so
 // its spec.kubeconfigSecretRef, is gone.
 func clusterOfMachine(_ context.Context, o client.Object) []reconcile.Request {
-	key := Key(o.(*v1alpha1.ScheduledMachine))
+	key := Key(o.(*v1beta1.ScheduledMachine))
 	return []reconcile.Request{{NamespacedName: types.NamespacedName(key)}, {NamespacedName: types.NamespacedName{Namespace: key.Namespace, Name: key.ClusterName()}}}
 }
 

@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -34,7 +34,7 @@ func management(t testing.TB, objects ...client.Object) client.Client {
 	t.Helper()
 	types := runtime.NewScheme()
 	require.NoError(t, scheme.AddToScheme(types))
-	require.NoError(t, v1alpha1.AddToScheme(types))
+	require.NoError(t, v1beta1.AddToScheme(types))
 	builder := fake.NewClientBuilder().WithScheme(types).WithObjects(objects...)
 	for _, index := range Indexes() {
 		builder.WithIndex(index.Object, index.Field, index.Values)
@@ -42,10 +42,10 @@ func management(t testing.TB, objects ...client.Object) client.Client {
 	return builder.Build()
 }
 
-func scheduled(name, cluster string) *v1alpha1.ScheduledMachine {
-	return &v1alpha1.ScheduledMachine{
+func scheduled(name, cluster string) *v1beta1.ScheduledMachine {
+	return &v1beta1.ScheduledMachine{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: name},
-		Spec:       v1alpha1.ScheduledMachineSpec{ClusterName: cluster},
+		Spec:       v1beta1.ScheduledMachineSpec{ClusterName: cluster},
 	}
 }
 

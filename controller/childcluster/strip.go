@@ -12,7 +12,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // nodeAnnotations returns the annotations of a Node that the informer cache keeps, with their
@@ -25,9 +25,9 @@ func nodeAnnotations() map[string]int {
 		reclaim.AnnotationAgentState:  4096 + 1,
 		reclaim.AnnotationSuspended:   len("true") + 1,
 		reclaim.LabelProjectedBy:      64,
-		v1alpha1.CordonedAnnotation:   len("true"),
-		v1alpha1.LentToAnnotation:     128,
-		v1alpha1.UnclaimedAnnotation:  len(UnclaimedCordoned),
+		v1beta1.CordonedAnnotation:    len("true"),
+		v1beta1.LentToAnnotation:      128,
+		v1beta1.UnclaimedAnnotation:   len(UnclaimedCordoned),
 	}
 }
 
@@ -137,7 +137,7 @@ func (n *Node) Obstacle() string {
 		}
 	}
 	if n.Unschedulable && !n.Requested {
-		return v1alpha1.ReasonNodeCordoned
+		return v1beta1.ReasonNodeCordoned
 	}
 	return ""
 }
@@ -164,7 +164,7 @@ func strippedConfigMap(configMap *corev1.ConfigMap) *corev1.ConfigMap {
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: configMap.Namespace, Name: cut(configMap.Name, maxField), UID: cut(configMap.UID, maxField),
 			ResourceVersion: cut(configMap.ResourceVersion, maxField),
-			Labels:          keep(configMap.Labels, map[string]int{reclaim.LabelProjectedBy: maxField, v1alpha1.ScheduledMachineLabel: maxField}),
+			Labels:          keep(configMap.Labels, map[string]int{reclaim.LabelProjectedBy: maxField, v1beta1.ScheduledMachineLabel: maxField}),
 		},
 		Data: map[string]string{reclaim.ConfigKey: HashText(configMap.Data[reclaim.ConfigKey])},
 	}

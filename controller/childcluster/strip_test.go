@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestStripNode_KeepsWhatIsReadAndCutsWhatIsTooLong(t *testing.T) {
@@ -57,8 +57,8 @@ func TestStripSecret_KeepsOnlyKubeconfigs(t *testing.T) {
 
 func TestObstacle_IsAConditionThatKeepsPodsAway(t *testing.T) {
 	for kind, want := range map[corev1.NodeConditionType]string{
-		corev1.NodeDiskPressure: v1alpha1.ReasonDiskPressure, corev1.NodeMemoryPressure: v1alpha1.ReasonMemoryPressure,
-		corev1.NodePIDPressure: v1alpha1.ReasonPIDPressure, corev1.NodeNetworkUnavailable: v1alpha1.ReasonNetworkUnavailable, "EtcdIsVoter": "",
+		corev1.NodeDiskPressure: v1beta1.ReasonDiskPressure, corev1.NodeMemoryPressure: v1beta1.ReasonMemoryPressure,
+		corev1.NodePIDPressure: v1beta1.ReasonPIDPressure, corev1.NodeNetworkUnavailable: v1beta1.ReasonNetworkUnavailable, "EtcdIsVoter": "",
 	} {
 		node := &corev1.Node{Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{
 			{Type: kind, Status: corev1.ConditionTrue, Message: strings.Repeat("x", 1<<20)}, {Type: corev1.NodeReady, Status: corev1.ConditionTrue},
@@ -73,7 +73,7 @@ func TestObstacle_IsAConditionThatKeepsPodsAway(t *testing.T) {
 
 func TestObstacle_IgnoresTheCordonOfAnEmergencyRemoval(t *testing.T) {
 	node := &corev1.Node{Spec: corev1.NodeSpec{Unschedulable: true}}
-	require.Equal(t, v1alpha1.ReasonNodeCordoned, NodeOf(node).Obstacle())
+	require.Equal(t, v1beta1.ReasonNodeCordoned, NodeOf(node).Obstacle())
 	node.Annotations = map[string]string{reclaim.AnnotationRequested: "true"}
 	require.Empty(t, NodeOf(node).Obstacle())
 }

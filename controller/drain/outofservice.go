@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/retry"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -30,7 +30,7 @@ func TakeOutOfService(ctx context.Context, connection *childcluster.Connection, 
 		}
 		if !live.Spec.Unschedulable {
 			live.Spec.Unschedulable = true
-			metav1.SetMetaDataAnnotation(&live.ObjectMeta, v1alpha1.CordonedAnnotation, "true")
+			metav1.SetMetaDataAnnotation(&live.ObjectMeta, v1beta1.CordonedAnnotation, "true")
 		}
 		return nil
 	})
@@ -52,7 +52,7 @@ func ReturnToService(ctx context.Context, connection *childcluster.Connection, n
 		if recorded || childcluster.NodeOf(live).Cordoned {
 			live.Spec.Unschedulable = false
 		}
-		delete(live.Annotations, v1alpha1.CordonedAnnotation)
+		delete(live.Annotations, v1beta1.CordonedAnnotation)
 		return nil
 	})
 }

@@ -9,7 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
@@ -61,7 +61,7 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, er
 	}
 	if host.Waiting == "" {
 		s.known.hostUpAt = *r.now()
-		if s.known.hostBackAt.IsZero() && meta.IsStatusConditionTrue(s.sm.Status.Conditions, v1alpha1.ConditionHostAway) {
+		if s.known.hostBackAt.IsZero() && meta.IsStatusConditionTrue(s.sm.Status.Conditions, v1beta1.ConditionHostAway) {
 			s.known.hostBackAt = s.known.hostUpAt
 		}
 		return 0, nil
@@ -69,7 +69,7 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, er
 	if host.Silent && !node.OutOfService {
 		err = failure.OfChild(ignoreGone(drain.TakeOutOfService(ctx, s.child, node, host.Off)))
 	}
-	holdup := capi.Holdup{Reason: v1alpha1.ReasonHostAway, Message: host.Waiting, Stuck: true}
+	holdup := capi.Holdup{Reason: v1beta1.ReasonHostAway, Message: host.Waiting, Stuck: true}
 	return hostprobe.Interval, errors.Join(err, r.storeHoldup(ctx, s, holdup, host.MayWrite), r.storeUnexplained(ctx, s, host.Unexplained))
 }
 
@@ -166,7 +166,7 @@ func (r *Reconciler) awaitMachine(ctx context.Context, s *scope) (time.Duration,
 	if machine.GetDeletionTimestamp() == nil {
 		return machinePollInterval, nil // the cache lags behind the DELETE
 	}
-	if waiting := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionShuttingDown); waiting != nil && waiting.Reason == v1alpha1.ReasonPaused {
+	if waiting := meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionShuttingDown); waiting != nil && waiting.Reason == v1beta1.ReasonPaused {
 		r.releaseHost(ctx, s, machine) // Cluster API may not notice that the Cluster is resumed before its next resync, up to ten minutes later
 	}
 	cluster, err := capi.GetCluster(ctx, r.Client, s.sm)

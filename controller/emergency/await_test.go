@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/drain"
 )
 
@@ -96,7 +96,7 @@ func TestRemoval_WithOwnCleanUpSkipsTheKubeletOnlyIfTheAgentTellsTheGuard(t *tes
 		"the kill switch": {func(f *fixture) { f.sm.Spec.KillSwitch = true }, true},
 		"a deletion hook": {withDeletionHook, true},
 		"an earlier guard": {func(f *fixture) {
-			unstructured.RemoveNestedField(f.machine.Object, "metadata", "annotations", v1alpha1.GuardTakesDeletionsAnnotation)
+			unstructured.RemoveNestedField(f.machine.Object, "metadata", "annotations", v1beta1.GuardTakesDeletionsAnnotation)
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/events"
 )
 
@@ -18,7 +18,7 @@ const failureTimeout = 3 * time.Second
 // handleFailure follows a failed reconcile of a recorded removal or of the kill switch. It copies the
 // hold, creates the events of the removal, and reports an error that persists. The event and the
 // metric of that error do not depend on the status, which may be what cannot be written.
-func (r *Reconciler) handleFailure(ctx context.Context, cached *v1alpha1.ScheduledMachine, cause error) error {
+func (r *Reconciler) handleFailure(ctx context.Context, cached *v1beta1.ScheduledMachine, cause error) error {
 	name := client.ObjectKeyFromObject(cached)
 	series := r.failures.Of(name).With(cause, r.Now())
 	if series.Persists() && !series.Counted {
@@ -41,10 +41,10 @@ func (r *Reconciler) handleFailure(ctx context.Context, cached *v1alpha1.Schedul
 	if !s.recorded || !series.Persists() || !outdated {
 		return nil
 	}
-	return r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+	return r.store(ctx, s, func(status *v1beta1.ScheduledMachineStatus) {
 		status.Message = series.Message()
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
-			Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonAPIError,
+			Type: v1beta1.ConditionReady, Status: metav1.ConditionFalse, Reason: v1beta1.ReasonAPIError,
 			Message: status.Message, ObservedGeneration: s.sm.Generation,
 		})
 	})
@@ -55,10 +55,10 @@ func (r *Reconciler) clearFailure(ctx context.Context, s *scope) error {
 	if !s.recorded || s.sm.Status.RemovalUnderWay() == nil || !s.showsFailure() {
 		return nil
 	}
-	return r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) { describe(status, s.sm.Generation) })
+	return r.store(ctx, s, func(status *v1beta1.ScheduledMachineStatus) { describe(status, s.sm.Generation) })
 }
 
 func (s *scope) showsFailure() bool {
-	ready := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionReady)
-	return ready != nil && ready.Reason == v1alpha1.ReasonAPIError
+	ready := meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionReady)
+	return ready != nil && ready.Reason == v1beta1.ReasonAPIError
 }

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
@@ -90,7 +90,7 @@ func TestReconcile_RecordsEventAfterTakeovers(t *testing.T) {
 		_, err := f.once(a)
 		require.NoError(t, err)
 	}
-	require.Equal(t, 1, f.events()[v1alpha1.ReasonEmergencyReclaim])
+	require.Equal(t, 1, f.events()[v1beta1.ReasonEmergencyReclaim])
 	machine := f.machine.DeepCopy()
 	require.NoError(t, f.management.Get(t.Context(), client.ObjectKeyFromObject(f.machine), machine))
 	machine.SetFinalizers(nil)
@@ -109,7 +109,7 @@ func TestReconcile_RecordsEventAfterTakeovers(t *testing.T) {
 	require.EqualValues(t, "m-2", f.stored().Status.Reclaim.MachineUID)
 	require.NoError(t, f.reconcileUntilStable(a))
 	require.True(t, f.stored().Status.Reclaim.Complete())
-	require.Equal(t, 2, f.events()[v1alpha1.ReasonEmergencyReclaim], "one event for each reclaim")
+	require.Equal(t, 2, f.events()[v1beta1.ReasonEmergencyReclaim], "one event for each reclaim")
 }
 
 func killSwitchWithHostOff(f *fixture) {
@@ -174,7 +174,7 @@ func TestKillSwitch_ReleasesPodsAfterConnection(t *testing.T) {
 func TestReconcile_KeepsNodeOfAnotherMachineWithThatHostname(t *testing.T) {
 	f := newFixture(t, withFinalizer, func(f *fixture) {
 		annotations := f.machine.GetAnnotations()
-		annotations[v1alpha1.SystemHostnameAnnotation] = "true"
+		annotations[v1beta1.SystemHostnameAnnotation] = "true"
 		f.machine.SetAnnotations(annotations)
 		require.NoError(f.t, unstructured.SetNestedField(f.machine.Object, "desk-7", "status", "nodeRef", "name"))
 		f.node.Name = "desk-7"
@@ -190,9 +190,9 @@ func TestReconcile_KeepsNodeOfAnotherMachineWithThatHostname(t *testing.T) {
 	other.SetName("ws-2")
 	other.SetUID("m-2")
 	other.SetFinalizers(nil)
-	other.SetLabels(map[string]string{v1alpha1.ScheduledMachineLabel: "ws-2"})
+	other.SetLabels(map[string]string{v1beta1.ScheduledMachineLabel: "ws-2"})
 	annotations := other.GetAnnotations()
-	annotations[v1alpha1.OwnerUIDAnnotation] = "sm-2"
+	annotations[v1beta1.OwnerUIDAnnotation] = "sm-2"
 	other.SetAnnotations(annotations)
 	f.management.Put(other)
 	again := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "desk-7"}}

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -31,7 +31,7 @@ import (
 // fixture is a machine with three pods in its cluster, whose Node requests its removal.
 type fixture struct {
 	t                 *testing.T
-	sm                *v1alpha1.ScheduledMachine
+	sm                *v1beta1.ScheduledMachine
 	cluster, machine  *unstructured.Unstructured
 	infrastructure    *unstructured.Unstructured
 	node              *corev1.Node
@@ -49,13 +49,13 @@ type fixture struct {
 func newFixture(t *testing.T, changes ...func(*fixture)) *fixture {
 	t.Helper()
 	f := &fixture{t: t, now: time.Date(2026, 4, 19, 21, 30, 0, 0, time.UTC), children: childcluster.NewFake()}
-	f.sm = &v1alpha1.ScheduledMachine{}
+	f.sm = &v1beta1.ScheduledMachine{}
 	f.sm.Namespace, f.sm.Name, f.sm.UID = "team-a", "ws-1", "sm-1"
 	f.sm.Spec.ClusterName, f.sm.Spec.KillIfCommands = "child", []string{"java"}
-	f.sm.Spec.BootstrapSpec = v1alpha1.ObjectTemplate{
+	f.sm.Spec.BootstrapSpec = v1beta1.ObjectTemplate{
 		APIVersion: "bootstrap.cluster.x-k8s.io/v1beta1", Kind: "K0sWorkerConfig", Spec: runtime.RawExtension{Raw: []byte(`{}`)},
 	}
-	f.sm.Spec.InfrastructureSpec = v1alpha1.ObjectTemplate{
+	f.sm.Spec.InfrastructureSpec = v1beta1.ObjectTemplate{
 		APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine", Spec: runtime.RawExtension{Raw: []byte(`{"address":"10.0.0.1"}`)},
 	}
 	f.sm.Status.LastScheduledTime = &metav1.Time{Time: f.now.Add(-2 * time.Hour)}
@@ -110,7 +110,7 @@ func (f *fixture) report(kind string, status metav1.ConditionStatus, reason stri
 // ownCleanUp replaces the clean-up commands of the Machine by commands of the user.
 func (f *fixture) ownCleanUp() {
 	annotations := f.machine.GetAnnotations()
-	delete(annotations, v1alpha1.CleansPodsAnnotation)
+	delete(annotations, v1beta1.CleansPodsAnnotation)
 	f.machine.SetAnnotations(annotations)
 }
 
@@ -163,9 +163,9 @@ func (f *fixture) reconcileUntilStable(r *Reconciler) error {
 
 var errKilled = errors.New("killed")
 
-func (f *fixture) stored() *v1alpha1.ScheduledMachine {
+func (f *fixture) stored() *v1beta1.ScheduledMachine {
 	f.t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(f.t, f.management.Get(f.t.Context(), client.ObjectKeyFromObject(f.sm), sm))
 	return sm
 }

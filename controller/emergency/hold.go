@@ -5,7 +5,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 )
 
 // returnsAt returns when the machine is released automatically, or nil if it is not.
-func returnsAt(sm *v1alpha1.ScheduledMachine, created, joined, now time.Time) *metav1.Time {
+func returnsAt(sm *v1beta1.ScheduledMachine, created, joined, now time.Time) *metav1.Time {
 	if !sm.Spec.Returns() {
 		return nil
 	}

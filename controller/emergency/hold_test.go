@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
 
@@ -31,17 +31,17 @@ func TestReturnsAt(t *testing.T) {
 		"minutes after a join, two weeks later":               {lastHold: 12 * time.Hour, released: 14 * 24 * time.Hour, joined: 5 * time.Minute, want: 12 * time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sm := &v1alpha1.ScheduledMachine{}
+			sm := &v1beta1.ScheduledMachine{}
 			sm.Spec.ReturnAfter = tt.after
 			if tt.released != 0 {
 				released := now.Add(-tt.released)
-				sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ReleasedAt: new(times.Micro(released))}
+				sm.Status.Reclaim = &v1beta1.ReclaimStatus{ReleasedAt: new(times.Micro(released))}
 				sm.Status.Reclaim.ObservedAt = times.Micro(released.Add(-tt.lastHold))
 			}
 			require.Equal(t, now.Add(tt.want), returnsAt(sm, now.Add(-cmp.Or(tt.created, tt.joined)), now.Add(-tt.joined), now).Time)
 		})
 	}
-	held := &v1alpha1.ScheduledMachine{}
-	held.Spec.AfterReclaim = v1alpha1.Hold
+	held := &v1beta1.ScheduledMachine{}
+	held.Spec.AfterReclaim = v1beta1.Hold
 	require.Nil(t, returnsAt(held, now, now, now))
 }

@@ -10,7 +10,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // holdRetryInterval is the least time between two attempts to copy a hold.
@@ -26,7 +26,7 @@ func (r *Reconciler) copyHold(ctx context.Context, s *scope) {
 	}
 	text, _ := json.Marshal(s.sm.Status.Reclaim) // strings and times always encode
 	changed := s.sm.DeepCopy()
-	metav1.SetMetaDataAnnotation(&changed.ObjectMeta, v1alpha1.HoldAnnotation, string(text))
+	metav1.SetMetaDataAnnotation(&changed.ObjectMeta, v1beta1.HoldAnnotation, string(text))
 	switch err := r.Client.Patch(ctx, changed, client.MergeFromWithOptions(s.sm, client.MergeFromWithOptimisticLock{})); {
 	case err == nil:
 		s.sm, s.known.written = changed, changed.DeepCopy()

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // A delayed replica must not bring back a hold that has ended. After a restore, the annotation would
@@ -19,9 +19,9 @@ func TestCopyHold_DoesNotWriteFromAnOutdatedObject(t *testing.T) {
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	released := f.stored()
 	require.True(t, released.HoldIsCopied())
-	delete(released.Annotations, v1alpha1.HoldAnnotation)
+	delete(released.Annotations, v1beta1.HoldAnnotation)
 	require.NoError(t, f.management.Update(t.Context(), released))
 
 	delayed.copyHold(t.Context(), outdated)
-	require.NotContains(t, f.stored().Annotations, v1alpha1.HoldAnnotation)
+	require.NotContains(t, f.stored().Annotations, v1beta1.HoldAnnotation)
 }

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
@@ -31,7 +31,7 @@ func TestKillSwitch_WaitsForHostThatIsOff(t *testing.T) {
 	require.True(t, childcluster.NodeOf(node).OutOfService)
 	require.True(t, node.Spec.Unschedulable)
 	require.True(t, exists(t, f.management, f.machine))
-	require.True(t, meta.IsStatusConditionTrue(f.stored().Status.Conditions, v1alpha1.ConditionHostAway))
+	require.True(t, meta.IsStatusConditionTrue(f.stored().Status.Conditions, v1beta1.ConditionHostAway))
 	writes := len(f.writes)
 	f.reconcile(r)
 	require.Len(t, f.writes, writes, "no writes while the host is off")
@@ -51,7 +51,7 @@ func TestKillSwitch_WaitsForHostThatIsOff(t *testing.T) {
 	up = true
 	require.NoError(t, f.reconcileUntilStable(r))
 	sm := f.removed()
-	require.Nil(t, meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionHostAway))
+	require.Nil(t, meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionHostAway))
 }
 
 // The owner requested the removal while no controller ran, and has switched the host off since.
@@ -67,7 +67,7 @@ func TestReclaim_OldRequestWaitsForHost(t *testing.T) {
 	require.Zero(t, f.pods())
 	require.True(t, exists(t, f.management, f.machine), "without the Machine, k0s would stay on the host")
 	require.True(t, f.stored().HoldIsCopied(), "a restore during the wait would lose the hold")
-	require.True(t, meta.IsStatusConditionTrue(f.stored().Status.Conditions, v1alpha1.ConditionHostAway))
+	require.True(t, meta.IsStatusConditionTrue(f.stored().Status.Conditions, v1beta1.ConditionHostAway))
 
 	up = true
 	require.NoError(t, f.reconcileUntilStable(r))

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/failure"
 )
@@ -28,7 +28,7 @@ func (r *Reconciler) beginTermination(ctx context.Context, s *scope) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	s.steps = &v1alpha1.Removal{NodeName: id.Mapped, NodeUID: uid, MachineUID: machine.GetUID(), ObservedAt: *r.now()}
+	s.steps = &v1beta1.Removal{NodeName: id.Mapped, NodeUID: uid, MachineUID: machine.GetUID(), ObservedAt: *r.now()}
 	ctrl.LoggerFrom(ctx).Info("Removing the machine, because spec.killSwitch is true", "node", id.Mapped)
 	return true, nil
 }
@@ -81,10 +81,10 @@ func (r *Reconciler) cancelTermination(ctx context.Context, s *scope) error {
 	case ignoreGone(err) != nil:
 		return failure.OfChild(err)
 	}
-	err := r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+	err := r.store(ctx, s, func(status *v1beta1.ScheduledMachineStatus) {
 		status.Termination = nil
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionShuttingDown)
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionHostAway)
 	})
 	if err == nil {
 		*s.known = remembered{written: s.sm.DeepCopy()}

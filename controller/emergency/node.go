@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
@@ -41,7 +41,7 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 	node := s.node(ctx)
 	patch := childcluster.NodePatch{Unschedulable: new(true)}
 	if node == nil || !node.Unschedulable {
-		patch.Annotations = map[string]any{v1alpha1.CordonedAnnotation: "true"}
+		patch.Annotations = map[string]any{v1beta1.CordonedAnnotation: "true"}
 	}
 	if err := ignoreGone(s.child.PatchNode(ctx, s.steps.NodeName, s.steps.NodeUID, patch)); err != nil {
 		return fmt.Errorf("cordoning Node %s: %w", s.steps.NodeName, err)
@@ -84,7 +84,7 @@ func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 }
 
 // ownsNode reports whether a Node can belong to the ScheduledMachine.
-func (r *Reconciler) ownsNode(ctx context.Context, sm *v1alpha1.ScheduledMachine, node string) (bool, error) {
+func (r *Reconciler) ownsNode(ctx context.Context, sm *v1beta1.ScheduledMachine, node string) (bool, error) {
 	machines, err := capi.ListMachines(ctx, r.Client, sm.Namespace)
 	return err == nil && capi.MayOwn(sm, node, machines), err
 }

@@ -9,7 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestReconcile_PausedClusterKeepsHostUntilItIsResumed(t *testing.T) {
@@ -28,8 +28,8 @@ func TestReconcile_PausedClusterKeepsHostUntilItIsResumed(t *testing.T) {
 	require.False(t, exists(t, f.child, f.node))
 	require.Zero(t, f.pods())
 	require.True(t, exists(t, f.management, f.infrastructure))
-	waiting := meta.FindStatusCondition(f.stored().Status.Conditions, v1alpha1.ConditionShuttingDown)
-	require.Equal(t, v1alpha1.ReasonPaused, waiting.Reason)
+	waiting := meta.FindStatusCondition(f.stored().Status.Conditions, v1beta1.ConditionShuttingDown)
+	require.Equal(t, v1beta1.ReasonPaused, waiting.Reason)
 	require.Contains(t, waiting.Message, "the host is not cleaned. To resume")
 
 	require.NoError(t, f.management.Get(t.Context(), client.ObjectKeyFromObject(f.cluster), f.cluster))

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
@@ -34,7 +34,7 @@ func (r *Reconciler) enqueueAll(ctx context.Context, queue workqueue.TypedRateLi
 		return nil
 	}
 	r.Duty.OnActive(func() {
-		var all v1alpha1.ScheduledMachineList
+		var all v1beta1.ScheduledMachineList
 		if err := r.Client.List(ctx, &all, client.UnsafeDisableDeepCopy); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Listing the ScheduledMachines to take over failed")
 		}

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/failure"
@@ -89,7 +89,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Name:       "emergency",
 		Reconciler: r.Metrics.Reconciler("emergency", r),
 		Watches: []setup.Watch{
-			{Object: &v1alpha1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
+			{Object: &v1beta1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
 			{Object: capi.EmptyMachine(), Handler: handler.EnqueueRequestsFromMapFunc(capi.MachineOwner)},
 		},
 		Sources: []source.Source{urgent(queueing.NodeSource(r.Client, r.Children, RequestChanged)), queueing.ConnectionSource(r.Client, r.Children), source.Func(r.enqueueAll)},
@@ -126,11 +126,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 }
 
 // handledMachine returns the cached ScheduledMachine, or nil if this replica does not handle it.
-func (r *Reconciler) handledMachine(ctx context.Context, req ctrl.Request) (*v1alpha1.ScheduledMachine, error) {
+func (r *Reconciler) handledMachine(ctx context.Context, req ctrl.Request) (*v1beta1.ScheduledMachine, error) {
 	if r.Duty != nil && !r.Duty.Active() {
 		return nil, nil // enqueueAll enqueues it again
 	}
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	if err := r.Client.Get(ctx, req.NamespacedName, sm); err != nil {
 		r.memory.forget(req.NamespacedName)
 		return nil, client.IgnoreNotFound(err)

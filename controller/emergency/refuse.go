@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 )
@@ -40,7 +40,7 @@ func (f refusal) outcome() metrics.Outcome {
 	return metrics.Ignored
 }
 
-func (f refusal) cause(sm *v1alpha1.ScheduledMachine) string {
+func (f refusal) cause(sm *v1beta1.ScheduledMachine) string {
 	switch f {
 	case ignored:
 		return "spec.killIfCommands is empty, so nothing was removed"
@@ -52,15 +52,15 @@ func (f refusal) cause(sm *v1alpha1.ScheduledMachine) string {
 
 // OwnershipFault returns the message of package scheduledmachine about a Machine or Node that may
 // not belong to the ScheduledMachine.
-func OwnershipFault(sm *v1alpha1.ScheduledMachine) string {
-	if mismatch := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionNodeIdentityMismatch); mismatch != nil {
+func OwnershipFault(sm *v1beta1.ScheduledMachine) string {
+	if mismatch := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionNodeIdentityMismatch); mismatch != nil {
 		return mismatch.Message
 	}
-	ready := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReady)
+	ready := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionReady)
 	if ready == nil {
 		return ""
 	}
-	if ready.Reason == v1alpha1.ReasonNameTaken || ready.Reason == v1alpha1.ReasonOtherName {
+	if ready.Reason == v1beta1.ReasonNameTaken || ready.Reason == v1beta1.ReasonOtherName {
 		return ready.Message
 	}
 	return ""
@@ -77,7 +77,7 @@ func (r *Reconciler) refuse(ctx context.Context, s *scope, f finding, why refusa
 		return err
 	}
 	meta.SetStatusCondition(&s.sm.Status.Conditions, metav1.Condition{
-		Type: v1alpha1.ConditionReclaimed, Status: metav1.ConditionFalse, Reason: string(why), Message: note, ObservedGeneration: s.sm.Generation,
+		Type: v1beta1.ConditionReclaimed, Status: metav1.ConditionFalse, Reason: string(why), Message: note, ObservedGeneration: s.sm.Generation,
 	})
 	err := r.updateCondition(ctx, s)
 	if err == nil {
@@ -86,8 +86,8 @@ func (r *Reconciler) refuse(ctx context.Context, s *scope, f finding, why refusa
 	return err
 }
 
-func refusedFor(sm *v1alpha1.ScheduledMachine, why refusal) bool {
-	condition := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReclaimed)
+func refusedFor(sm *v1beta1.ScheduledMachine, why refusal) bool {
+	condition := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionReclaimed)
 	return condition != nil && condition.Reason == string(why)
 }
 
@@ -97,7 +97,7 @@ func (r *Reconciler) clearRefusal(ctx context.Context, s *scope) error {
 	if !refusedFor(s.sm, ignored) && !refusedFor(s.sm, suspended) && !refusedFor(s.sm, unowned) {
 		return nil
 	}
-	meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionReclaimed)
+	meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1beta1.ConditionReclaimed)
 	return r.updateCondition(ctx, s)
 }
 
@@ -114,7 +114,7 @@ func (r *Reconciler) updateCondition(ctx context.Context, s *scope) error {
 // answered reports whether a request belongs to an earlier removal that is complete and released.
 // This happens if the child cluster was unreachable during the removal, so that the Node and its
 // annotations still exist. On that Node, a request without a valid time also counts as answered.
-func answered(last *v1alpha1.ReclaimStatus, node types.UID, request reclaim.Request, now time.Time) bool {
+func answered(last *v1beta1.ReclaimStatus, node types.UID, request reclaim.Request, now time.Time) bool {
 	if last == nil || last.ReleasedAt == nil || last.NodeUID != node {
 		return false
 	}

@@ -19,14 +19,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
 
 // removed checks the state after a complete removal.
-func (f *fixture) removed() *v1alpha1.ScheduledMachine {
+func (f *fixture) removed() *v1beta1.ScheduledMachine {
 	f.t.Helper()
 	require.False(f.t, exists(f.t, f.child, f.node))
 	require.False(f.t, exists(f.t, f.management, f.machine))
@@ -50,7 +50,7 @@ func TestReconcile_StoresRecordBeforeDeletes(t *testing.T) {
 	} {
 		require.NotNil(t, at, name)
 	}
-	require.Equal(t, map[string]int{v1alpha1.ReasonEmergencyReclaim: 1}, f.events())
+	require.Equal(t, map[string]int{v1beta1.ReasonEmergencyReclaim: 1}, f.events())
 
 	at := func(write string) int {
 		require.Contains(t, f.writes, write)
@@ -98,7 +98,7 @@ func crashAt(t *testing.T, n int, killSwitch, lost bool) bool {
 	sm := f.removed()
 	if !killSwitch {
 		require.True(t, sm.Status.Reclaim.Holds())
-		require.Equal(t, 1, f.events()[v1alpha1.ReasonEmergencyReclaim], "killed at write %d: %v", n, f.writes)
+		require.Equal(t, 1, f.events()[v1beta1.ReasonEmergencyReclaim], "killed at write %d: %v", n, f.writes)
 	}
 	return killed
 }
@@ -140,13 +140,13 @@ func TestReconcile_KeepsMachineWithoutValidRequest(t *testing.T) {
 		"Machine of another owner":   {func(f *fixture) { f.machine.SetAnnotations(nil) }, ""},
 		"Machine of another owner, already reported": {func(f *fixture) {
 			f.machine.SetAnnotations(nil)
-			f.report(v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonNameTaken)
+			f.report(v1beta1.ConditionReady, metav1.ConditionFalse, v1beta1.ReasonNameTaken)
 		}, "ReclaimNotOwned"},
 		"moved to another management cluster": {func(f *fixture) {
 			f.sm.Annotations = map[string]string{capi.DeleteForMoveAnnotation: ""}
 		}, ""},
 		"request of a completed reclaim": {func(f *fixture) {
-			f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", ReleasedAt: new(times.Micro(f.now))}
+			f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", ReleasedAt: new(times.Micro(f.now))}
 			f.sm.Status.Reclaim.NodeUID, f.sm.Status.Reclaim.MachineGoneAt = "n-1", new(times.Micro(f.now))
 		}, ""},
 	} {
@@ -158,7 +158,7 @@ func TestReconcile_KeepsMachineWithoutValidRequest(t *testing.T) {
 			require.True(t, exists(t, f.child, f.node))
 			require.True(t, exists(t, f.management, f.machine))
 			require.Equal(t, 3, f.pods())
-			condition := meta.FindStatusCondition(f.stored().Status.Conditions, v1alpha1.ConditionReclaimed)
+			condition := meta.FindStatusCondition(f.stored().Status.Conditions, v1beta1.ConditionReclaimed)
 			if tt.reason == "" {
 				require.Nil(t, condition)
 				require.Empty(t, f.events())
@@ -193,7 +193,7 @@ func TestReconcile_OptInClearsStaleRequest(t *testing.T) {
 	node := &corev1.Node{}
 	require.NoError(t, f.child.Get(t.Context(), client.ObjectKeyFromObject(f.node), node))
 	require.Empty(t, node.Annotations)
-	require.Nil(t, meta.FindStatusCondition(f.stored().Status.Conditions, v1alpha1.ConditionReclaimed))
+	require.Nil(t, meta.FindStatusCondition(f.stored().Status.Conditions, v1beta1.ConditionReclaimed))
 }
 
 // The owner empties killIfCommands while the record is being stored.
@@ -224,7 +224,7 @@ func TestReconcile_CompletesWithLaggingCache(t *testing.T) {
 	stale := f.stored()
 	r.Client = interceptor.NewClient(f.management, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, name client.ObjectKey, into client.Object, options ...client.GetOption) error {
-			if sm, ok := into.(*v1alpha1.ScheduledMachine); ok {
+			if sm, ok := into.(*v1beta1.ScheduledMachine); ok {
 				stale.DeepCopyInto(sm)
 				return nil
 			}
@@ -233,7 +233,7 @@ func TestReconcile_CompletesWithLaggingCache(t *testing.T) {
 	})
 	require.NoError(t, f.reconcileUntilStable(r))
 	f.removed()
-	require.Equal(t, 1, f.events()[v1alpha1.ReasonEmergencyReclaim])
+	require.Equal(t, 1, f.events()[v1beta1.ReasonEmergencyReclaim])
 }
 
 func TestReconcile_EventsWaitForDeletesOfOtherMachines(t *testing.T) {
@@ -256,7 +256,7 @@ func TestReconcile_EventsWaitForDeletesOfOtherMachines(t *testing.T) {
 
 			end(f, r)
 			require.NoError(t, f.reconcileUntilStable(r))
-			require.Equal(t, 1, f.events()[v1alpha1.ReasonEmergencyReclaim])
+			require.Equal(t, 1, f.events()[v1beta1.ReasonEmergencyReclaim])
 		})
 	}
 }
@@ -310,7 +310,7 @@ func TestReconcile_RemovesMachineOfHeldHost(t *testing.T) {
 func TestReconcile_ForgedRecordDoesNotReachAnotherNode(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
 		f.node.Name, f.node.Annotations = "ws-2", nil
-		f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{NodeName: "ws-2", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: times.Micro(f.now)}}
+		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{NodeName: "ws-2", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: times.Micro(f.now)}}
 	})
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	require.True(t, exists(t, f.child, f.node))
@@ -319,15 +319,15 @@ func TestReconcile_ForgedRecordDoesNotReachAnotherNode(t *testing.T) {
 
 func TestReconcile_ForgedRecordDoesNotReachAnotherMachine(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
-		f.machine.SetAnnotations(map[string]string{v1alpha1.OwnerUIDAnnotation: "sm-2"})
-		f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{MachineUID: "m-1", ObservedAt: times.Micro(f.now)}}
+		f.machine.SetAnnotations(map[string]string{v1beta1.OwnerUIDAnnotation: "sm-2"})
+		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{MachineUID: "m-1", ObservedAt: times.Micro(f.now)}}
 	})
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	require.True(t, exists(t, f.management, f.machine))
 }
 
-func heldSince(at time.Time) *v1alpha1.ReclaimStatus {
-	return &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{NodeName: "ws-1", MachineUID: "m-0", MachineGoneAt: new(times.Micro(at))}}
+func heldSince(at time.Time) *v1beta1.ReclaimStatus {
+	return &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{NodeName: "ws-1", MachineUID: "m-0", MachineGoneAt: new(times.Micro(at))}}
 }
 
 // The owner restarts the host while Cluster API or the provider delays the deletion of the Machine.

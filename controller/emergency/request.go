@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/internal/times"
@@ -28,7 +28,7 @@ type finding struct {
 
 // isRestored reports whether a held machine has a Machine of its own other than the removed one. That
 // Machine is from a restore, and is removed, too.
-func (f finding) isRestored(held *v1alpha1.ReclaimStatus) bool {
+func (f finding) isRestored(held *v1beta1.ReclaimStatus) bool {
 	return !f.unowned && f.machine.GetUID() != held.MachineUID
 }
 
@@ -78,9 +78,9 @@ func (r *Reconciler) confirm(ctx context.Context, s *scope, found finding) (bool
 	case r.Suspended:
 		return false, r.refuse(ctx, s, found, suspended)
 	}
-	s.reclaim = &v1alpha1.ReclaimStatus{
+	s.reclaim = &v1beta1.ReclaimStatus{
 		ID:          idOf(s.sm, found),
-		Removal:     v1alpha1.Removal{NodeName: node.Name, NodeUID: node.UID, MachineUID: found.machine.GetUID(), ObservedAt: *now},
+		Removal:     v1beta1.Removal{NodeName: node.Name, NodeUID: node.UID, MachineUID: found.machine.GetUID(), ObservedAt: *now},
 		Reason:      request.Reason,
 		RequestedAt: times.Micro(request.At),
 		ReturnsAt:   returnsAt(s.sm, found.machine.GetCreationTimestamp().Time, node.Created, now.Time),
@@ -113,7 +113,7 @@ func (r *Reconciler) cachedRequest(ctx context.Context, s *scope) (found finding
 }
 
 // ownMachine returns the ScheduledMachine's Machine, or nil.
-func (r *Reconciler) ownMachine(ctx context.Context, sm *v1alpha1.ScheduledMachine) (*unstructured.Unstructured, error) {
+func (r *Reconciler) ownMachine(ctx context.Context, sm *v1beta1.ScheduledMachine) (*unstructured.Unstructured, error) {
 	machine, err := capi.GetMachine(ctx, r.Client, client.ObjectKeyFromObject(sm))
 	if err != nil || machine == nil || !capi.OwnedBy(machine, sm) {
 		return nil, err
@@ -123,7 +123,7 @@ func (r *Reconciler) ownMachine(ctx context.Context, sm *v1alpha1.ScheduledMachi
 
 // idOf derives the id of a reclaim from the UIDs of the removed objects, so that a lost
 // status.reclaim gets the same id again.
-func idOf(sm *v1alpha1.ScheduledMachine, found finding) string {
+func idOf(sm *v1beta1.ScheduledMachine, found finding) string {
 	sum := sha256.Sum256([]byte(string(sm.UID) + "/" + string(found.machine.GetUID()) + "/" + string(found.node.UID)))
 	return hex.EncodeToString(sum[:])[:10]
 }

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
@@ -20,12 +20,12 @@ import (
 // scope is the state of one reconcile.
 type scope struct {
 	// sm is a copy of the cached object that can be modified.
-	sm *v1alpha1.ScheduledMachine
+	sm *v1beta1.ScheduledMachine
 	// steps has the objects of the removal and the times of its steps; nil if there is no removal.
 	// Until the final status, only steps has these times, not sm.
-	steps *v1alpha1.Removal
+	steps *v1beta1.Removal
 	// reclaim is status.reclaim of a removal that the Node requested; nil for the kill switch.
-	reclaim *v1alpha1.ReclaimStatus
+	reclaim *v1beta1.ReclaimStatus
 	// recorded reports whether status.reclaim or status.termination is stored.
 	recorded bool
 	// child is nil if the child cluster is unreachable or must not be changed; childErr is the cause.
@@ -42,7 +42,7 @@ type scope struct {
 // scope prepares the reconcile of one ScheduledMachine. If the cache does not have this package's
 // last status update yet, it uses the updated object, so that a slow watch does not delay a
 // removal.
-func (r *Reconciler) scope(ctx context.Context, cached *v1alpha1.ScheduledMachine) *scope {
+func (r *Reconciler) scope(ctx context.Context, cached *v1beta1.ScheduledMachine) *scope {
 	known := r.memory.of(client.ObjectKeyFromObject(cached))
 	if known.newerThan(cached) {
 		cached = known.written
@@ -68,7 +68,7 @@ func (r *Reconciler) scope(ctx context.Context, cached *v1alpha1.ScheduledMachin
 // checkOwnership disables all changes on the child cluster if a removal record that this process
 // did not write names a Node of another machine. Otherwise write access to the status of one
 // ScheduledMachine would be enough to remove any Node.
-func (r *Reconciler) checkOwnership(ctx context.Context, s *scope, stored *v1alpha1.Removal) {
+func (r *Reconciler) checkOwnership(ctx context.Context, s *scope, stored *v1beta1.Removal) {
 	if stored.NodeName == "" {
 		return
 	}
@@ -99,9 +99,9 @@ type memory struct {
 
 type remembered struct {
 	// written is the object of the last status update, until the cache has it.
-	written *v1alpha1.ScheduledMachine
+	written *v1beta1.ScheduledMachine
 	// steps is the progress of the removal under way.
-	steps *v1alpha1.Removal
+	steps *v1beta1.Removal
 	// resumed reports whether another process has begun this removal; sawPods whether this one has
 	// found a pod that had not ended.
 	resumed, sawPods bool
@@ -140,7 +140,7 @@ func (m *memory) forget(name types.NamespacedName) {
 	delete(m.all, name)
 }
 
-func (r *remembered) newerThan(cached *v1alpha1.ScheduledMachine) bool {
+func (r *remembered) newerThan(cached *v1beta1.ScheduledMachine) bool {
 	if r.written == nil || r.written.UID != cached.UID {
 		return false
 	}

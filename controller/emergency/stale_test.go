@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/internal/times"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
@@ -14,7 +14,7 @@ import (
 func TestReconcile_RecordDoesNotReachALaterMachine(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
 		f.node.Annotations = nil
-		f.sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{MachineUID: "m-0", ObservedAt: times.Micro(f.now)}}
+		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{MachineUID: "m-0", ObservedAt: times.Micro(f.now)}}
 	})
 	f.reconcile(f.reconciler())
 	require.True(t, exists(t, f.management, f.machine))
@@ -74,7 +74,7 @@ func TestKillSwitch_OfAStaleObjectDeletesNoMachine(t *testing.T) {
 func TestReclaim_ReplacesTheCopyOfAnEarlierHold(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
 		f.sm.Spec.AfterReclaim = "Hold"
-		f.sm.Annotations = map[string]string{v1alpha1.HoldAnnotation: `{"id":"earlier"}`}
+		f.sm.Annotations = map[string]string{v1beta1.HoldAnnotation: `{"id":"earlier"}`}
 	})
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	require.Equal(t, f.stored().Status.Reclaim.ID, f.stored().CopiedHold().ID)

@@ -15,7 +15,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
@@ -31,11 +31,11 @@ func (r *Reconciler) storeRecord(ctx context.Context, s *scope) error {
 	if s.recorded {
 		return nil
 	}
-	err := r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+	err := r.store(ctx, s, func(status *v1beta1.ScheduledMachineStatus) {
 		if s.reclaim != nil {
 			status.Reclaim = s.reclaim.DeepCopy()
 		} else {
-			status.Termination = &v1alpha1.Removal{
+			status.Termination = &v1beta1.Removal{
 				NodeName: s.steps.NodeName, NodeUID: s.steps.NodeUID, MachineUID: s.steps.MachineUID, ObservedAt: s.steps.ObservedAt,
 			}
 		}
@@ -49,18 +49,18 @@ func (r *Reconciler) storeRecord(ctx context.Context, s *scope) error {
 }
 
 // describe sets the phase and conditions of a removal in progress.
-func describe(status *v1alpha1.ScheduledMachineStatus, generation int64) {
-	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionReclaimWaiting)
-	status.Phase, status.Message = v1alpha1.PhaseEmergencyRemove, "The machine is being removed without drain, because spec.killSwitch is true"
+func describe(status *v1beta1.ScheduledMachineStatus, generation int64) {
+	meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionReclaimWaiting)
+	status.Phase, status.Message = v1beta1.PhaseEmergencyRemove, "The machine is being removed without drain, because spec.killSwitch is true"
 	if reclaim := status.Reclaim; reclaim.Holds() {
 		status.Message = "The machine is being removed without drain, because its owner needs it (" + reclaim.Reason + ")"
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
-			Type: v1alpha1.ConditionReclaimed, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonEmergencyReclaim,
+			Type: v1beta1.ConditionReclaimed, Status: metav1.ConditionTrue, Reason: v1beta1.ReasonEmergencyReclaim,
 			Message: status.Message, ObservedGeneration: generation,
 		})
 	}
 	meta.SetStatusCondition(&status.Conditions, metav1.Condition{
-		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonEmergencyRemove,
+		Type: v1beta1.ConditionReady, Status: metav1.ConditionFalse, Reason: v1beta1.ReasonEmergencyRemove,
 		Message: status.Message, ObservedGeneration: generation,
 	})
 }
@@ -68,14 +68,14 @@ func describe(status *v1alpha1.ScheduledMachineStatus, generation int64) {
 // storeResult stores the times of all steps, which completes the removal.
 func (r *Reconciler) storeResult(ctx context.Context, s *scope) error {
 	s.steps.MachineGoneAt = r.now()
-	err := r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+	err := r.store(ctx, s, func(status *v1beta1.ScheduledMachineStatus) {
 		if s.reclaim != nil {
 			status.Reclaim.Removal = withKnownTimes(*s.steps)
 		} else {
 			status.Termination = new(withKnownTimes(*s.steps))
 		}
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionShuttingDown)
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionHostAway)
 		agentconfig.NodeGone(s.sm)
 	})
 	if errors.Is(err, errCalledOff) {
@@ -90,28 +90,28 @@ func (r *Reconciler) storeResult(ctx context.Context, s *scope) error {
 // storeHoldup sets the condition ShuttingDown if only a user can unblock the deletion of the
 // Machine. mayWrite is that of hostprobe.Verdict.
 func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Holdup, mayWrite bool) error {
-	shown := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionShuttingDown)
+	shown := meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionShuttingDown)
 	nothingToShow := shown == nil && !holdup.Stuck
 	alreadyShown := shown != nil && shown.Message == holdup.Message && s.sm.Status.HostMayWrite == mayWrite
 	if nothingToShow || alreadyShown {
 		return nil
 	}
 	condition := metav1.Condition{
-		Type: v1alpha1.ConditionShuttingDown, Status: metav1.ConditionTrue, Reason: holdup.Reason, Message: holdup.Message, ObservedGeneration: s.sm.Generation,
+		Type: v1beta1.ConditionShuttingDown, Status: metav1.ConditionTrue, Reason: holdup.Reason, Message: holdup.Message, ObservedGeneration: s.sm.Generation,
 	}
-	wasExempt := shown != nil && (shown.Reason == v1alpha1.ReasonHostAway || shown.Reason == v1alpha1.ReasonPaused)
+	wasExempt := shown != nil && (shown.Reason == v1beta1.ReasonHostAway || shown.Reason == v1beta1.ReasonPaused)
 	resumes := wasExempt && shown.Reason != holdup.Reason
-	return r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+	return r.store(ctx, s, func(status *v1beta1.ScheduledMachineStatus) {
 		if resumes { // the deadline of the deletion counts from lastTransitionTime
-			meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionShuttingDown)
+			meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionShuttingDown)
 		}
 		meta.SetStatusCondition(&status.Conditions, condition)
-		if status.HostMayWrite = mayWrite; holdup.Reason != v1alpha1.ReasonHostAway {
-			meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionHostAway)
+		if status.HostMayWrite = mayWrite; holdup.Reason != v1beta1.ReasonHostAway {
+			meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionHostAway)
 			return
 		}
 		away := condition // a new message keeps the time from which the host is abandoned
-		away.Type = v1alpha1.ConditionHostAway
+		away.Type = v1beta1.ConditionHostAway
 		meta.SetStatusCondition(&status.Conditions, away)
 	})
 }
@@ -119,7 +119,7 @@ func (r *Reconciler) storeHoldup(ctx context.Context, s *scope, holdup capi.Hold
 // storeUnexplained keeps hostprobe.Verdict.Unexplained in the condition AwaitingProgress, so that a
 // host that has joined and is not merely off gets reported.
 func (r *Reconciler) storeUnexplained(ctx context.Context, s *scope, message string) error {
-	const kind = v1alpha1.ConditionAwaitingProgress
+	const kind = v1beta1.ConditionAwaitingProgress
 	if s.child != nil || s.known.connectedAt.IsZero() {
 		s.known.connectedAt = *r.now()
 	}
@@ -135,11 +135,11 @@ func (r *Reconciler) storeUnexplained(ctx context.Context, s *scope, message str
 	if shown := cmp.Or(meta.FindStatusCondition(s.sm.Status.Conditions, kind), &metav1.Condition{}); shown.Message == message {
 		return nil
 	}
-	return r.store(ctx, s, func(status *v1alpha1.ScheduledMachineStatus) {
+	return r.store(ctx, s, func(status *v1beta1.ScheduledMachineStatus) {
 		meta.RemoveStatusCondition(&status.Conditions, kind)
 		if message != "" {
 			meta.SetStatusCondition(&status.Conditions, metav1.Condition{
-				Type: kind, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonHostAway, Message: message, ObservedGeneration: s.sm.Generation,
+				Type: kind, Status: metav1.ConditionTrue, Reason: v1beta1.ReasonHostAway, Message: message, ObservedGeneration: s.sm.Generation,
 			})
 		}
 	})
@@ -147,7 +147,7 @@ func (r *Reconciler) storeUnexplained(ctx context.Context, s *scope, message str
 
 // store applies a change to the status and updates it. After a conflict it applies the change to
 // the newer object.
-func (r *Reconciler) store(ctx context.Context, s *scope, apply func(*v1alpha1.ScheduledMachineStatus)) error {
+func (r *Reconciler) store(ctx context.Context, s *scope, apply func(*v1beta1.ScheduledMachineStatus)) error {
 	for {
 		before := s.sm.Status.DeepCopy()
 		apply(&s.sm.Status)
@@ -159,7 +159,7 @@ func (r *Reconciler) store(ctx context.Context, s *scope, apply func(*v1alpha1.S
 		if !apierrors.IsConflict(err) {
 			return err
 		}
-		latest := &v1alpha1.ScheduledMachine{}
+		latest := &v1beta1.ScheduledMachine{}
 		if err := r.Live.Get(ctx, client.ObjectKeyFromObject(s.sm), latest); err != nil {
 			return fmt.Errorf("reading ScheduledMachine %s after a conflict: %w", s.sm.Name, err)
 		}
@@ -171,7 +171,7 @@ func (r *Reconciler) store(ctx context.Context, s *scope, apply func(*v1alpha1.S
 }
 
 // wantedBy reports whether the newer object still requires the removal.
-func (s *scope) wantedBy(latest *v1alpha1.ScheduledMachine) bool {
+func (s *scope) wantedBy(latest *v1beta1.ScheduledMachine) bool {
 	stored := latest.Status.RemovalUnderWay()
 	switch {
 	case latest.UID != s.sm.UID:
@@ -184,7 +184,7 @@ func (s *scope) wantedBy(latest *v1alpha1.ScheduledMachine) bool {
 	return latest.Spec.KillSwitch
 }
 
-func (r *Reconciler) updateStatus(ctx context.Context, s *scope, stored *v1alpha1.ScheduledMachineStatus) error {
+func (r *Reconciler) updateStatus(ctx context.Context, s *scope, stored *v1beta1.ScheduledMachineStatus) error {
 	if err := status.Patch(ctx, r.Client, s.sm, stored); err != nil {
 		return fmt.Errorf("storing the status of ScheduledMachine %s: %w", s.sm.Name, err)
 	}
@@ -201,14 +201,14 @@ func (r *Reconciler) report(ctx context.Context, s *scope, machine *unstructured
 	if s.reclaim != nil {
 		note := fmt.Sprintf("Node %s requested its removal (%s): removing it without drain, reclaim %s", s.steps.NodeName, s.reclaim.Reason, s.reclaim.ID)
 		var err error
-		if first, err = r.warn(ctx, s.sm, s.reclaim.ID, v1alpha1.ReasonEmergencyReclaim, note); err != nil {
+		if first, err = r.warn(ctx, s.sm, s.reclaim.ID, v1beta1.ReasonEmergencyReclaim, note); err != nil {
 			return err
 		}
 	}
 	if machine != nil && !capi.BootstrapDataReady(machine) {
 		note := fmt.Sprintf("Machine %s was deleted before its bootstrap data existed, so %s %s may remain. "+
-			"If it does, the condition %s has the command that removes it", s.sm.Name, s.sm.Spec.InfrastructureSpec.Kind, s.sm.Name, v1alpha1.ConditionShuttingDown)
-		if _, err := r.warn(ctx, s.sm, string(machine.GetUID())+".early", v1alpha1.ReasonDeletedBeforeBootstrap, note); err != nil {
+			"If it does, the condition %s has the command that removes it", s.sm.Name, s.sm.Spec.InfrastructureSpec.Kind, s.sm.Name, v1beta1.ConditionShuttingDown)
+		if _, err := r.warn(ctx, s.sm, string(machine.GetUID())+".early", v1beta1.ReasonDeletedBeforeBootstrap, note); err != nil {
 			return err
 		}
 	}
@@ -222,7 +222,7 @@ func (r *Reconciler) report(ctx context.Context, s *scope, machine *unstructured
 // warn creates an event with a fixed name, so that a retry does not create it twice; created is
 // then false. An event recorder would be asynchronous, could drop the event, and would repeat it
 // after a restart.
-func (r *Reconciler) warn(ctx context.Context, sm *v1alpha1.ScheduledMachine, id, reason, note string) (created bool, err error) {
+func (r *Reconciler) warn(ctx context.Context, sm *v1beta1.ScheduledMachine, id, reason, note string) (created bool, err error) {
 	event := &eventsv1.Event{
 		ObjectMeta:          metav1.ObjectMeta{Namespace: sm.Namespace, Name: sm.Name + "." + id},
 		EventTime:           metav1.NewMicroTime(r.Now()),

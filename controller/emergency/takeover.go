@@ -3,7 +3,7 @@ package emergency
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // doneAt returns the time for a step that is complete. If this process has resumed the removal and
@@ -16,7 +16,7 @@ func (r *Reconciler) doneAt(s *scope, foundDone bool) *metav1.MicroTime {
 }
 
 // withKnownTimes returns the steps without the zero times of doneAt.
-func withKnownTimes(steps v1alpha1.Removal) v1alpha1.Removal {
+func withKnownTimes(steps v1beta1.Removal) v1beta1.Removal {
 	for _, at := range []**metav1.MicroTime{&steps.CordonedAt, &steps.PodsDeletedAt, &steps.NodeDeletedAt, &steps.PodsGoneAt, &steps.MachineDeletedAt} {
 		if (*at).IsZero() {
 			*at = nil

@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
-func stepTimes(r *v1alpha1.Removal) map[string]*metav1.MicroTime {
+func stepTimes(r *v1beta1.Removal) map[string]*metav1.MicroTime {
 	return map[string]*metav1.MicroTime{
 		"cordoned": r.CordonedAt, "pods deleted": r.PodsDeletedAt, "Node gone": r.NodeDeletedAt,
 		"pods gone": r.PodsGoneAt, "Machine deleted": r.MachineDeletedAt,

@@ -11,18 +11,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // Phase records a phase transition. The reason of the event is the new phase.
-func Phase(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before v1alpha1.Phase) {
+func Phase(to events.EventRecorder, sm *v1beta1.ScheduledMachine, before v1beta1.Phase) {
 	phase := sm.Status.Phase
 	if phase == before {
 		return
 	}
 	kind := corev1.EventTypeNormal
-	if phase == v1alpha1.PhaseError || phase == v1alpha1.PhaseEmergencyRemove {
+	if phase == v1beta1.PhaseError || phase == v1beta1.PhaseEmergencyRemove {
 		kind = corev1.EventTypeWarning
 	}
 	note := sm.Status.Message
@@ -33,15 +33,15 @@ func Phase(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before v1alph
 }
 
 // Faults records the conditions for errors that are new or have a new message.
-func Faults(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []metav1.Condition) {
-	for _, kind := range []string{v1alpha1.ConditionNodeIdentityMismatch, v1alpha1.ConditionTaintOwnershipConflict, v1alpha1.ConditionNotBroughtOver,
-		v1alpha1.ConditionAddressInUse} {
+func Faults(to events.EventRecorder, sm *v1beta1.ScheduledMachine, before []metav1.Condition) {
+	for _, kind := range []string{v1beta1.ConditionNodeIdentityMismatch, v1beta1.ConditionTaintOwnershipConflict, v1beta1.ConditionNotBroughtOver,
+		v1beta1.ConditionAddressInUse} {
 		was, is := meta.FindStatusCondition(before, kind), meta.FindStatusCondition(sm.Status.Conditions, kind)
 		if is != nil && !repeats(was, is) {
 			send(to, sm, corev1.EventTypeWarning, kind, is.Message)
 		}
 	}
-	const resolved = v1alpha1.ConditionSpotScheduleResolved
+	const resolved = v1beta1.ConditionSpotScheduleResolved
 	was, is := meta.FindStatusCondition(before, resolved), meta.FindStatusCondition(sm.Status.Conditions, resolved)
 	sameReason := was != nil && is != nil && was.Reason == is.Reason
 	if is != nil && is.Status == metav1.ConditionFalse && !sameReason {
@@ -51,19 +51,19 @@ func Faults(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []met
 
 // Blocked records a new reason for which an Active machine needs an administrator. In other phases,
 // the cause has an event of its own, and so has an API error.
-func Blocked(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before []metav1.Condition) {
+func Blocked(to events.EventRecorder, sm *v1beta1.ScheduledMachine, before []metav1.Condition) {
 	is := status.ReadyFault(&sm.Status)
-	if is == nil || sm.Status.Phase != v1alpha1.PhaseActive || is.Reason == v1alpha1.ReasonAPIError {
+	if is == nil || sm.Status.Phase != v1beta1.PhaseActive || is.Reason == v1beta1.ReasonAPIError {
 		return
 	}
-	if !repeats(meta.FindStatusCondition(before, v1alpha1.ConditionReady), is) {
+	if !repeats(meta.FindStatusCondition(before, v1beta1.ConditionReady), is) {
 		send(to, sm, corev1.EventTypeWarning, is.Reason, is.Message)
 	}
 }
 
 // APIError records that the requests for a machine keep failing.
-func APIError(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, note string) {
-	send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonAPIError, note)
+func APIError(to events.EventRecorder, sm *v1beta1.ScheduledMachine, note string) {
+	send(to, sm, corev1.EventTypeWarning, v1beta1.ReasonAPIError, note)
 }
 
 // repeats reports whether a condition is unchanged. was may be nil.
@@ -72,20 +72,20 @@ func repeats(was, is *metav1.Condition) bool {
 }
 
 // Hold records that a reclaimed machine was released, or that its schedule was disabled.
-func Hold(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, before *v1alpha1.ReclaimStatus) {
+func Hold(to events.EventRecorder, sm *v1beta1.ScheduledMachine, before *v1beta1.ReclaimStatus) {
 	record := sm.Status.Reclaim
 	switch {
 	case !before.Holds() || record == nil || record.ID != before.ID:
 	case !record.Holds():
-		send(to, sm, corev1.EventTypeNormal, v1alpha1.ReasonReclaimReleased, "The machine follows its schedule again, reclaim "+record.ID+" is over")
+		send(to, sm, corev1.EventTypeNormal, v1beta1.ReasonReclaimReleased, "The machine follows its schedule again, reclaim "+record.ID+" is over")
 	case before.ScheduleDisabledAt == nil && record.ScheduleDisabledAt != nil:
-		send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonEmergencyReclaimDisabledSchedule, sm.Spec.EnabledField()+" was set to false, so the machine stays with its owner until it is true")
+		send(to, sm, corev1.EventTypeWarning, v1beta1.ReasonEmergencyReclaimDisabledSchedule, sm.Spec.EnabledField()+" was set to false, so the machine stays with its owner until it is true")
 	}
 }
 
 // DrainTimedOut records that the drain of a Node timed out. last is the last message about its
 // pods. Of the deleted pods it names the first ten.
-func DrainTimedOut(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, node, last string, deleted ...string) {
+func DrainTimedOut(to events.EventRecorder, sm *v1beta1.ScheduledMachine, node, last string, deleted ...string) {
 	note := "The drain of Node " + node + " timed out, and its Machine is deleted with the remaining pods"
 	if n := len(deleted); n > 0 {
 		note = fmt.Sprintf("The drain of Node %s timed out, and its remaining pods are deleted (%d): %s", node, n, strings.Join(deleted[:min(n, 10)], ", "))
@@ -93,17 +93,17 @@ func DrainTimedOut(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, node,
 	if last != "" {
 		note += ". Last seen: " + last
 	}
-	send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonDrainTimedOut, note)
+	send(to, sm, corev1.EventTypeWarning, v1beta1.ReasonDrainTimedOut, note)
 }
 
 // Replaced records that a broken Machine is removed.
-func Replaced(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, note string) {
-	send(to, sm, corev1.EventTypeWarning, v1alpha1.ReasonMachineReplaced, note)
+func Replaced(to events.EventRecorder, sm *v1beta1.ScheduledMachine, note string) {
+	send(to, sm, corev1.EventTypeWarning, v1beta1.ReasonMachineReplaced, note)
 }
 
 // Adopted records that a restored or moved Machine was adopted.
-func Adopted(to events.EventRecorder, sm *v1alpha1.ScheduledMachine) {
-	send(to, sm, corev1.EventTypeNormal, v1alpha1.ReasonMachineAdopted,
+func Adopted(to events.EventRecorder, sm *v1beta1.ScheduledMachine) {
+	send(to, sm, corev1.EventTypeNormal, v1beta1.ReasonMachineAdopted,
 		"Machine "+sm.Name+" was restored or moved together with this ScheduledMachine, which owns it again")
 }
 
@@ -114,8 +114,8 @@ func Alone(to events.EventRecorder, machine *corev1.ObjectReference, reason, not
 
 // AlreadyRunning records that the condition AgentReady has a new list of programs that were already
 // running when their entry was added to spec.killIfCommands. Either condition may be nil.
-func AlreadyRunning(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, was, is *metav1.Condition) {
-	if is == nil || is.Reason != v1alpha1.ReasonAlreadyRunning || repeats(was, is) {
+func AlreadyRunning(to events.EventRecorder, sm *v1beta1.ScheduledMachine, was, is *metav1.Condition) {
+	if is == nil || is.Reason != v1beta1.ReasonAlreadyRunning || repeats(was, is) {
 		return
 	}
 	send(to, sm, corev1.EventTypeWarning, is.Reason, is.Message)
@@ -125,16 +125,15 @@ func AlreadyRunning(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, was,
 // and the recorder drops them.
 const noteLimit = 1024
 
-// Regarding returns the reference of an event. It has the API version that kubectl prefers, because
-// `kubectl events --for` selects by that.
-func Regarding(sm *v1alpha1.ScheduledMachine) *corev1.ObjectReference {
+// Regarding returns the reference of an event.
+func Regarding(sm *v1beta1.ScheduledMachine) *corev1.ObjectReference {
 	return &corev1.ObjectReference{
-		APIVersion: v1alpha1.GroupVersion.Group + "/v1beta1", Kind: "ScheduledMachine",
+		APIVersion: v1beta1.GroupVersion.String(), Kind: "ScheduledMachine",
 		Namespace: sm.Namespace, Name: sm.Name, UID: sm.UID, ResourceVersion: sm.ResourceVersion,
 	}
 }
 
-func send(to events.EventRecorder, sm *v1alpha1.ScheduledMachine, kind, reason, note string) {
+func send(to events.EventRecorder, sm *v1beta1.ScheduledMachine, kind, reason, note string) {
 	record(to, Regarding(sm), kind, reason, note)
 }
 

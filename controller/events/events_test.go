@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/events"
 )
 
@@ -24,11 +24,11 @@ func (n *notes) Eventf(_, _ runtime.Object, _, reason, _, format string, args ..
 // A note can contain long names of pods and PodDisruptionBudgets, and any text of a webhook.
 func TestSend_TruncatesNote(t *testing.T) {
 	long := strings.Repeat("é", 2000)
-	sm := &v1alpha1.ScheduledMachine{}
-	sm.Status.Phase, sm.Status.Message = v1alpha1.PhaseError, long
-	sm.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionNotBroughtOver, Message: long}}
+	sm := &v1beta1.ScheduledMachine{}
+	sm.Status.Phase, sm.Status.Message = v1beta1.PhaseError, long
+	sm.Status.Conditions = []metav1.Condition{{Type: v1beta1.ConditionNotBroughtOver, Message: long}}
 	var sent notes
-	events.Phase(&sent, sm, v1alpha1.PhasePending)
+	events.Phase(&sent, sm, v1beta1.PhasePending)
 	events.Faults(&sent, sm, nil)
 	events.DrainTimedOut(&sent, sm, "ws-1", long)
 	require.Len(t, sent, 3)

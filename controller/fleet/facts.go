@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/repair"
@@ -21,7 +21,7 @@ import (
 const renewalDelay = 40 * time.Second
 
 // collect returns the facts of the machines, in their order, from the informer caches.
-func (r *Reconciler) collect(ctx context.Context, child *childcluster.Connection, machines []*v1alpha1.ScheduledMachine, connected time.Time) ([]repair.Machine, error) {
+func (r *Reconciler) collect(ctx context.Context, child *childcluster.Connection, machines []*v1beta1.ScheduledMachine, connected time.Time) ([]repair.Machine, error) {
 	all, err := child.Nodes(ctx)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (r *Reconciler) collect(ctx context.Context, child *childcluster.Connection
 
 // observed is a ScheduledMachine and its Node, which is nil if it does not exist.
 type observed struct {
-	sm   *v1alpha1.ScheduledMachine
+	sm   *v1beta1.ScheduledMachine
 	node *childcluster.Node
 	// unarmed is the Node if it needs an armed agent, and has none.
 	unarmed *childcluster.Node
@@ -56,12 +56,12 @@ func (o observed) facts(connected time.Time) repair.Machine {
 	if at := o.sm.Status.LastScheduledTime; at != nil {
 		m.TriedAt = at.Time
 	}
-	if c := condition(o.sm, v1alpha1.ConditionReplacement); c != nil {
+	if c := condition(o.sm, v1beta1.ConditionReplacement); c != nil {
 		// An earlier controller or CustomResourceDefinition stores only the condition.
-		last := cmp.Or(o.sm.Status.Replacement, &v1alpha1.ReplacementStatus{Attempts: 1, FailedAt: c.LastTransitionTime})
+		last := cmp.Or(o.sm.Status.Replacement, &v1beta1.ReplacementStatus{Attempts: 1, FailedAt: c.LastTransitionTime})
 		m.Attempts, m.FirstFailedAt, m.FailedAt, m.Alone = last.Attempts, c.LastTransitionTime.Time, last.FailedAt.Time, last.Alone
 	}
-	if c := condition(o.sm, v1alpha1.ConditionSharedOutage); c != nil {
+	if c := condition(o.sm, v1beta1.ConditionSharedOutage); c != nil {
 		if m.InOutage = c.Status == metav1.ConditionTrue; !m.InOutage {
 			m.RecoveringSince = c.LastTransitionTime.Time
 		}
@@ -82,23 +82,23 @@ func (o observed) facts(connected time.Time) repair.Machine {
 
 // state returns the state and its start. The first case that applies wins.
 func (o observed) state() (repair.State, time.Time) {
-	phase, awaiting := o.sm.Status.Phase, condition(o.sm, v1alpha1.ConditionAwaitingNode)
-	replacement, hostAway := reason(o.sm, v1alpha1.ConditionReplacement), condition(o.sm, v1alpha1.ConditionHostAway) != nil
+	phase, awaiting := o.sm.Status.Phase, condition(o.sm, v1beta1.ConditionAwaitingNode)
+	replacement, hostAway := reason(o.sm, v1beta1.ConditionReplacement), condition(o.sm, v1beta1.ConditionHostAway) != nil
 	switch {
-	case replacement == v1alpha1.ReasonRemoving && !hostAway:
+	case replacement == v1beta1.ReasonRemoving && !hostAway:
 		return repair.Joining, time.Time{}
-	case phase != v1alpha1.PhasePending && phase != v1alpha1.PhaseActive:
+	case phase != v1beta1.PhasePending && phase != v1beta1.PhaseActive:
 	case o.works():
-		return repair.Works, times.Later(since(o.sm, v1alpha1.ConditionMachineReady), since(o.sm, v1alpha1.ConditionAgentReady))
-	case awaiting != nil && awaiting.Reason != v1alpha1.ReasonAgentNotArmed:
+		return repair.Works, times.Later(since(o.sm, v1beta1.ConditionMachineReady), since(o.sm, v1beta1.ConditionAgentReady))
+	case awaiting != nil && awaiting.Reason != v1beta1.ReasonAgentNotArmed:
 		return repair.NoReadyNode, awaiting.LastTransitionTime.Time
 	case awaiting != nil && o.unarmed != nil:
 		return repair.NoAgent, awaiting.LastTransitionTime.Time
 	case o.node != nil && o.node.Silent:
 		return repair.SilentHost, o.node.Since
-	case replacement == v1alpha1.ReasonBackingOff:
+	case replacement == v1beta1.ReasonBackingOff:
 		return repair.BacksOff, time.Time{}
-	case hostAway, reason(o.sm, v1alpha1.ConditionMachineReady) == v1alpha1.ReasonHostRefuses, condition(o.sm, v1alpha1.ConditionAddressInUse) != nil:
+	case hostAway, reason(o.sm, v1beta1.ConditionMachineReady) == v1beta1.ReasonHostRefuses, condition(o.sm, v1beta1.ConditionAddressInUse) != nil:
 	default:
 		return repair.Joining, time.Time{}
 	}
@@ -112,8 +112,8 @@ func (o observed) works() bool {
 // backSince returns when the unarmed Node became Ready. After an outage of the network, its agent reports
 // a little later than its kubelet. A Node that flaps does not get that time again.
 func (o observed) backSince() time.Time {
-	awaiting := condition(o.sm, v1alpha1.ConditionAwaitingNode)
-	if awaiting != nil && awaiting.Reason == v1alpha1.ReasonAgentNotArmed && awaiting.LastTransitionTime.Time.Before(o.unarmed.Since) {
+	awaiting := condition(o.sm, v1beta1.ConditionAwaitingNode)
+	if awaiting != nil && awaiting.Reason == v1beta1.ReasonAgentNotArmed && awaiting.LastTransitionTime.Time.Before(o.unarmed.Since) {
 		return awaiting.LastTransitionTime.Time
 	}
 	return o.unarmed.Since
@@ -136,25 +136,25 @@ func (o observed) runsPods() bool {
 	return !neverArmed && !neverReady && !o.node.OutOfService
 }
 
-func nodeName(sm *v1alpha1.ScheduledMachine) string {
+func nodeName(sm *v1beta1.ScheduledMachine) string {
 	if ref := sm.Status.NodeRef; ref != nil {
 		return ref.Name
 	}
 	return ""
 }
 
-func condition(sm *v1alpha1.ScheduledMachine, kind string) *metav1.Condition {
+func condition(sm *v1beta1.ScheduledMachine, kind string) *metav1.Condition {
 	return meta.FindStatusCondition(sm.Status.Conditions, kind)
 }
 
-func reason(sm *v1alpha1.ScheduledMachine, kind string) string {
+func reason(sm *v1beta1.ScheduledMachine, kind string) string {
 	if c := condition(sm, kind); c != nil {
 		return c.Reason
 	}
 	return ""
 }
 
-func since(sm *v1alpha1.ScheduledMachine, kind string) time.Time {
+func since(sm *v1beta1.ScheduledMachine, kind string) time.Time {
 	if c := condition(sm, kind); c != nil {
 		return c.LastTransitionTime.Time
 	}

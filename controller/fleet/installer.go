@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/repair"
@@ -40,7 +40,7 @@ func (i installer) update(ctx context.Context, child *childcluster.Connection, m
 }
 
 // complete adds the installer to the facts, which are in the order of machines.
-func (i installer) complete(facts []repair.Machine, machines []*v1alpha1.ScheduledMachine) repair.Cluster {
+func (i installer) complete(facts []repair.Machine, machines []*v1beta1.ScheduledMachine) repair.Cluster {
 	for n, sm := range machines {
 		facts[n].Installs = i.installing[nodeName(sm)]
 	}

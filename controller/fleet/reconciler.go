@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 	"5spot.finos.org/node-reclaim/controller/repair"
@@ -67,7 +67,7 @@ type subject struct {
 	attempts int32
 }
 
-func subjectOf(status *v1alpha1.ScheduledMachineStatus) (s subject) {
+func subjectOf(status *v1beta1.ScheduledMachineStatus) (s subject) {
 	if status.MachineRef != nil {
 		s.machine = status.MachineRef.UID
 	}
@@ -78,7 +78,7 @@ func subjectOf(status *v1alpha1.ScheduledMachineStatus) (s subject) {
 }
 
 // Decision returns what happens to a machine. ok is false while its child cluster is not connected.
-func (r *Reconciler) Decision(sm *v1alpha1.ScheduledMachine) (_ repair.Decision, ok bool) {
+func (r *Reconciler) Decision(sm *v1beta1.ScheduledMachine) (_ repair.Decision, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c, ok := r.clusters[childcluster.Key(sm)]
@@ -101,14 +101,14 @@ func (r *Reconciler) Source() source.Source {
 // Controller describes the controller.
 func (r *Reconciler) Controller() setup.Controller {
 	changed := func(queue queueing.Queue, object client.Object) {
-		if sm, ok := object.(*v1alpha1.ScheduledMachine); ok {
+		if sm, ok := object.(*v1beta1.ScheduledMachine); ok {
 			enqueue(queue, childcluster.Key(sm))
 		}
 	}
 	return setup.Controller{
 		Name:       "fleet",
 		Reconciler: r,
-		Watches: []setup.Watch{{Object: &v1alpha1.ScheduledMachine{}, Handler: handler.Funcs{
+		Watches: []setup.Watch{{Object: &v1beta1.ScheduledMachine{}, Handler: handler.Funcs{
 			CreateFunc: func(_ context.Context, e event.CreateEvent, queue queueing.Queue) { changed(queue, e.Object) },
 			UpdateFunc: func(_ context.Context, e event.UpdateEvent, queue queueing.Queue) { changed(queue, e.ObjectNew) },
 			DeleteFunc: func(_ context.Context, e event.DeleteEvent, queue queueing.Queue) { changed(queue, e.Object) },
@@ -185,7 +185,7 @@ func (r *Reconciler) last(key childcluster.ClusterKey, now time.Time) cluster {
 }
 
 // publish stores a plan, and enqueues the machines for which it differs from the last one.
-func (r *Reconciler) publish(key childcluster.ClusterKey, c cluster, machines []*v1alpha1.ScheduledMachine, plan repair.Plan) {
+func (r *Reconciler) publish(key childcluster.ClusterKey, c cluster, machines []*v1beta1.ScheduledMachine, plan repair.Plan) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before, first := c.decisions, c.decisions == nil
@@ -195,7 +195,7 @@ func (r *Reconciler) publish(key childcluster.ClusterKey, c cluster, machines []
 			c.decisions[sm.Name] = decision{d, subjectOf(&sm.Status)}
 		}
 		changed := c.decisions[sm.Name] != before[sm.Name]
-		mayBeOutdated := first && condition(sm, v1alpha1.ConditionSharedOutage) != nil
+		mayBeOutdated := first && condition(sm, v1beta1.ConditionSharedOutage) != nil
 		if due := changed || mayBeOutdated; due && r.machines != nil {
 			queueing.Enqueue(r.machines, sm)
 		}

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // AddressOf returns the SSH address in spec.infrastructureSpec, or "" if it has none.
-func AddressOf(sm *v1alpha1.ScheduledMachine) string {
+func AddressOf(sm *v1beta1.ScheduledMachine) string {
 	var spec struct {
 		Address string `json:"address"`
 		Port    int    `json:"port"`

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestAddress_IgnoresSpelling(t *testing.T) {
@@ -15,7 +15,7 @@ func TestAddress_IgnoresSpelling(t *testing.T) {
 		`{"address":"::ffff:192.0.2.1","port":2222}`: "192.0.2.1:2222",
 		`{"pool":"desks"}`:                           "",
 	} {
-		sm := &v1alpha1.ScheduledMachine{}
+		sm := &v1beta1.ScheduledMachine{}
 		sm.Spec.InfrastructureSpec.Kind, sm.Spec.InfrastructureSpec.Spec.Raw = "RemoteMachine", []byte(spec)
 		require.Equal(t, want, AddressOf(sm))
 	}

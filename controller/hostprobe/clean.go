@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -22,7 +22,7 @@ const (
 
 // KubeletPort returns status.lastKubeletPort for a loan with the current spec. If k0s has its own
 // network, a program that listens at the host's address is not this machine's kubelet.
-func KubeletPort(sm *v1alpha1.ScheduledMachine) string {
+func KubeletPort(sm *v1beta1.ScheduledMachine) string {
 	if k0smotron.HasOwnNetwork(sm) {
 		return noPort
 	}
@@ -43,7 +43,7 @@ func Listens(ctx context.Context, address string) bool {
 //
 // The kubelet's port is status.lastKubeletPort, because the spec may have changed since the loan. It is
 // not probed if SSH has another port than 22, because the address may then be that of a gateway.
-func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (reason, message string) {
+func (h Hosts) NotClean(ctx context.Context, sm *v1beta1.ScheduledMachine) (reason, message string) {
 	infrastructure, err := capi.InfrastructureOf(sm, nil)
 	if err != nil || h.Probe == nil {
 		return "", ""
@@ -54,10 +54,10 @@ func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (rea
 	switch {
 	case !ok:
 	case !h.Probe(ctx, address):
-		return v1alpha1.ReasonHostSilent, fmt.Sprintf("Host %s does not answer over SSH, so k0s may still be on it: "+
+		return v1beta1.ReasonHostSilent, fmt.Sprintf("Host %s does not answer over SSH, so k0s may still be on it: "+
 			"switch it on, or correct its address in spec.infrastructureSpec", address)
 	case h.Kubelet != nil && kubeletAtHost && h.Kubelet(ctx, net.JoinHostPort(host, sm.Status.LastKubeletPort)):
-		return v1alpha1.ReasonKubeletRuns, fmt.Sprintf("A kubelet still runs on host %s after its clean-up: "+
+		return v1beta1.ReasonKubeletRuns, fmt.Sprintf("A kubelet still runs on host %s after its clean-up: "+
 			"if that lasts for minutes, check k0smotron's log for SSH errors. The kubelet may also be the owner's own, or belong to another loan. "+
 			"Ask the owner before you reset k0s, which deletes all its data. See docs/on-call.md#kubeletruns", host)
 	}
@@ -65,13 +65,13 @@ func (h Hosts) NotClean(ctx context.Context, sm *v1alpha1.ScheduledMachine) (rea
 }
 
 // SetNotClean sets the condition HostNotClean. Its time is that of the last change of the reason.
-func SetNotClean(sm *v1alpha1.ScheduledMachine, reason, message string, now time.Time) {
+func SetNotClean(sm *v1beta1.ScheduledMachine, reason, message string, now time.Time) {
 	conditions := &sm.Status.Conditions
-	if was := meta.FindStatusCondition(*conditions, v1alpha1.ConditionHostNotClean); was != nil && was.Reason != reason {
+	if was := meta.FindStatusCondition(*conditions, v1beta1.ConditionHostNotClean); was != nil && was.Reason != reason {
 		was.LastTransitionTime = metav1.NewTime(now)
 	}
 	meta.SetStatusCondition(conditions, metav1.Condition{
-		Type: v1alpha1.ConditionHostNotClean, Status: metav1.ConditionTrue, Reason: reason, Message: message,
+		Type: v1beta1.ConditionHostNotClean, Status: metav1.ConditionTrue, Reason: reason, Message: message,
 		LastTransitionTime: metav1.NewTime(now), ObservedGeneration: sm.Generation,
 	})
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestListens(t *testing.T) {
@@ -21,8 +21,8 @@ func TestListens(t *testing.T) {
 // Behind a gateway, the kubelet's port at the same address belongs to another computer.
 func TestNotClean_DoesNotProbeTheKubeletOfAGateway(t *testing.T) {
 	listens := func(context.Context, string) bool { return true }
-	for port, want := range map[string]string{"22": v1alpha1.ReasonKubeletRuns, "2201": ""} {
-		sm := &v1alpha1.ScheduledMachine{}
+	for port, want := range map[string]string{"22": v1beta1.ReasonKubeletRuns, "2201": ""} {
+		sm := &v1beta1.ScheduledMachine{}
 		sm.Status.LastKubeletPort = "10250"
 		sm.Spec.InfrastructureSpec.APIVersion, sm.Spec.InfrastructureSpec.Kind = "infrastructure.cluster.x-k8s.io/v1beta1", "RemoteMachine"
 		sm.Spec.InfrastructureSpec.Spec.Raw = []byte(`{"address":"gateway","port":` + port + `}`)

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -94,7 +94,7 @@ type Hosts struct {
 // Away returns the address of a ScheduledMachine's host if it does not answer, and otherwise "".
 // machine is nil before it is created. A host counts as reachable if its address is unknown, as in
 // a pool, or if a provisionJob sets it up.
-func (h Hosts) Away(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) (string, error) {
+func (h Hosts) Away(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured) (string, error) {
 	if h.Probe == nil {
 		return "", nil
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestSSH_NeedsAServer(t *testing.T) {
@@ -79,8 +79,8 @@ func TestGivenUp(t *testing.T) {
 		"an earlier Machine was abandoned": {"m-0", false, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sm := &v1alpha1.ScheduledMachine{}
-			sm.Annotations = map[string]string{v1alpha1.AbandonAnnotation: tt.abandon}
+			sm := &v1beta1.ScheduledMachine{}
+			sm.Annotations = map[string]string{v1beta1.AbandonAnnotation: tt.abandon}
 			require.Equal(t, tt.want, givenUp(sm, machine, tt.overdue, tt.mayWrite))
 		})
 	}

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -48,8 +48,8 @@ func ParseRecord(value string) (record Record, ok bool) {
 
 // RecordFor returns the record of a ScheduledMachine if it applies at a canonical address. ok is false
 // if the annotation is not valid.
-func RecordFor(sm *v1alpha1.ScheduledMachine, address string) (record Record, ok bool) {
-	record, ok = ParseRecord(sm.Annotations[v1alpha1.HostKeyAnnotation])
+func RecordFor(sm *v1beta1.ScheduledMachine, address string) (record Record, ok bool) {
+	record, ok = ParseRecord(sm.Annotations[v1beta1.HostKeyAnnotation])
 	if record.Address != "" && record.Address != address {
 		return Record{}, true
 	}
@@ -68,7 +68,7 @@ func canonical(address string) string {
 
 // Identify is Check for a host that may be about to get a join token. The same connection also sets
 // Verdict.Proven and Verdict.Unverified.
-func (h Hosts) Identify(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
+func (h Hosts) Identify(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
 	var proven Record
 	var unverified string
 	if h.Probe != nil && h.ReadKey != nil {
@@ -87,12 +87,12 @@ func (h Hosts) Identify(ctx context.Context, sm *v1alpha1.ScheduledMachine, mach
 }
 
 // describeUnverified returns Verdict.Unverified for a host that answers.
-func describeUnverified(sm *v1alpha1.ScheduledMachine, recorded Record, valid bool, proven Record) string {
+func describeUnverified(sm *v1beta1.ScheduledMachine, recorded Record, valid bool, proven Record) string {
 	const manual = "See docs/on-call.md#hostkeymismatch"
 	expected := "the recorded key is " + Record{Key: recorded.Key}.String()
 	switch {
 	case !valid:
-		expected = "the annotation " + v1alpha1.HostKeyAnnotation + " is neither a public key nor ADDRESS TYPE FINGERPRINT"
+		expected = "the annotation " + v1beta1.HostKeyAnnotation + " is neither a public key nor ADDRESS TYPE FINGERPRINT"
 	case cmp.Or(recorded.Key, proven.Key) == proven.Key:
 		return ""
 	}
@@ -102,5 +102,5 @@ func describeUnverified(sm *v1alpha1.ScheduledMachine, recorded Record, valid bo
 	return fmt.Sprintf("Host %s has the SSH host key %s %s, but %s. Another computer may have its address, so it gets no join token. "+
 		"If the host was reinstalled, check the new fingerprint at its console, and accept it: "+
 		"kubectl -n %s annotate --overwrite sm %s '%s=%s' --field-manager=5spot. If its manifest in Git has this annotation, change it there. %s",
-		proven.Address, proven.Type, proven.Fingerprint, expected, sm.Namespace, sm.Name, v1alpha1.HostKeyAnnotation, proven, manual)
+		proven.Address, proven.Type, proven.Fingerprint, expected, sm.Namespace, sm.Name, v1beta1.HostKeyAnnotation, proven, manual)
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/ssh"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func must[T any](value T, err error) T {
@@ -127,8 +127,8 @@ func TestIdentify_ComparesTheKeyWithTheAnnotation(t *testing.T) {
 		keyOf(public).Fingerprint:                      invalid,
 		"gateway:2201 " + own[:len(own)-1]:             invalid,
 	} {
-		sm := &v1alpha1.ScheduledMachine{}
-		sm.Annotations = map[string]string{v1alpha1.HostKeyAnnotation: value}
+		sm := &v1beta1.ScheduledMachine{}
+		sm.Annotations = map[string]string{v1beta1.HostKeyAnnotation: value}
 		sm.Spec.InfrastructureSpec.APIVersion, sm.Spec.InfrastructureSpec.Kind = "infrastructure.cluster.x-k8s.io/v1beta1", "RemoteMachine"
 		sm.Spec.InfrastructureSpec.Spec.Raw = []byte(`{"address":"Gateway","port":2201}`)
 		hosts := Hosts{Probe: SSH, ReadKey: func(_ context.Context, _, preferred string) (Key, bool) {

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"5spot.finos.org/node-reclaim/agent/proctest"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // network is a network namespace without a way out. It runs functions on a thread of its own.
@@ -74,7 +74,7 @@ func TestWake_LeavesItsNodeWithTheSettingOfTheManual(t *testing.T) {
 	defer card.Close()
 	for began := time.Now(); ; { // new links drop packets at first
 		pod.do(func() error {
-			return Hosts{Send: SendUDP}.Wake(t.Context(), &v1alpha1.WakeOnLAN{MACAddress: "02:00:00:00:00:01", Address: "192.0.2.255"})
+			return Hosts{Send: SendUDP}.Wake(t.Context(), &v1beta1.WakeOnLAN{MACAddress: "02:00:00:00:00:01", Address: "192.0.2.255"})
 		})
 		require.NoError(t, card.SetDeadline(time.Now().Add(time.Second)))
 		if size, _, err := card.ReadFrom(make([]byte, 200)); err == nil {

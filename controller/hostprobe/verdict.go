@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/status"
@@ -44,7 +44,7 @@ type Verdict struct {
 
 // Check probes the host of a ScheduledMachine and decides what follows from the result. machine and
 // node are nil if they do not exist.
-func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
+func (h Hosts) Check(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
 	address, err := h.Away(ctx, sm, machine)
 	switch {
 	case err != nil || address == "":
@@ -52,7 +52,7 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 	case machine == nil:
 		return Verdict{Waiting: waitingToCreate(address)}, nil
 	}
-	away := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionHostAway)
+	away := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionHostAway)
 	overdue := away != nil && now.Sub(away.LastTransitionTime.Time) >= AbandonDelay
 	mayWrite := h.mayWrite(sm, node, away, now)
 	if givenUp(sm, machine, overdue, mayWrite) {
@@ -74,7 +74,7 @@ func (h Hosts) Check(ctx context.Context, sm *v1alpha1.ScheduledMachine, machine
 }
 
 // unexplained returns Verdict.Unexplained for a host that does not answer at the address.
-func unexplained(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, address string) string {
+func unexplained(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, address string) string {
 	edit := fmt.Sprintf("kubectl -n %s edit remotemachine %s", machine.GetNamespace(), capi.InfrastructureName(machine))
 	switch {
 	case isPrevious(sm, machine, address):
@@ -95,9 +95,9 @@ const outageLimit = 5 * time.Minute
 // restart of the controller or during an outage of the child cluster. It assumes that the kubelet
 // still reports until outageLimit after lostAt. Otherwise every short outage would clear the
 // report, and restart the wait of status.ProgressTimeout after which the machine needs a person.
-func LastUnexplained(sm *v1alpha1.ScheduledMachine, lostAt, now time.Time) string {
-	last := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAwaitingProgress)
-	if last == nil || last.Reason != v1alpha1.ReasonHostAway || now.Sub(lostAt) >= outageLimit {
+func LastUnexplained(sm *v1beta1.ScheduledMachine, lostAt, now time.Time) string {
+	last := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionAwaitingProgress)
+	if last == nil || last.Reason != v1beta1.ReasonHostAway || now.Sub(lostAt) >= outageLimit {
 		return ""
 	}
 	if left := status.ProgressTimeout - now.Sub(last.LastTransitionTime.Time); left > 0 && left <= 2*Interval {
@@ -111,22 +111,22 @@ func LastUnexplained(sm *v1alpha1.ScheduledMachine, lostAt, now time.Time) strin
 
 // isPrevious reports whether the spec has named another address since the Machine was created, and
 // the RemoteMachine has not been corrected to it.
-func isPrevious(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string) bool {
-	first, wanted := machine.GetAnnotations()[v1alpha1.AddressAnnotation], AddressOf(sm)
+func isPrevious(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, address string) bool {
+	first, wanted := machine.GetAnnotations()[v1beta1.AddressAnnotation], AddressOf(sm)
 	return first != "" && first != wanted && canonical(address) != wanted
 }
 
 // knownOff reports whether a user has confirmed that the host is off, or AssumeOffAfter is over. A
 // confirmation has the start of the silence as its value, so it does not apply to the next outage.
-func (h Hosts) knownOff(sm *v1alpha1.ScheduledMachine, silentSince, now time.Time) bool {
-	confirmed := strings.Trim(sm.Annotations[v1alpha1.HostOffAnnotation], " \t\r\n\"'.")
+func (h Hosts) knownOff(sm *v1beta1.ScheduledMachine, silentSince, now time.Time) bool {
+	confirmed := strings.Trim(sm.Annotations[v1beta1.HostOffAnnotation], " \t\r\n\"'.")
 	return strings.EqualFold(confirmed, silentSince.UTC().Format(time.RFC3339)) || h.AssumeOffAfter > 0 && now.Sub(silentSince) >= h.AssumeOffAfter
 }
 
 // mayWrite reports whether a host has volumes and is not known to be off. Without its Node, they would
 // be attached to a second host. If the Node cannot be read, as after a restart of the controller, the
 // last result in the status counts.
-func (h Hosts) mayWrite(sm *v1alpha1.ScheduledMachine, node *childcluster.Node, away *metav1.Condition, now time.Time) bool {
+func (h Hosts) mayWrite(sm *v1beta1.ScheduledMachine, node *childcluster.Node, away *metav1.Condition, now time.Time) bool {
 	if node == nil {
 		return away != nil && sm.Status.HostMayWrite
 	}
@@ -134,21 +134,21 @@ func (h Hosts) mayWrite(sm *v1alpha1.ScheduledMachine, node *childcluster.Node, 
 	return node.UsesVolumes() && !off && !node.OutOfService
 }
 
-func waitingForVolumes(sm *v1alpha1.ScheduledMachine, since time.Time) string {
+func waitingForVolumes(sm *v1beta1.ScheduledMachine, since time.Time) string {
 	return fmt.Sprintf("Pods with volumes stay, because the host may still write to them. If it is switched off, not asleep: "+
-		"kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot. ", sm.Namespace, sm.Name, v1alpha1.HostOffAnnotation, since.UTC().Format(time.RFC3339))
+		"kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot. ", sm.Namespace, sm.Name, v1beta1.HostOffAnnotation, since.UTC().Format(time.RFC3339))
 }
 
 // givenUp reports whether the Machine has to be deleted although its host does not answer, because
 // of the annotation AbandonAnnotation, or because AbandonDelay is over and no volume is at risk.
-func givenUp(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, overdue, mayWrite bool) bool {
+func givenUp(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, overdue, mayWrite bool) bool {
 	timedOut := overdue && !mayWrite
-	return timedOut || sm.Annotations[v1alpha1.AbandonAnnotation] == string(machine.GetUID())
+	return timedOut || sm.Annotations[v1beta1.AbandonAnnotation] == string(machine.GetUID())
 }
 
 // waitingToDelete returns the message of the condition HostAway for a Machine that has to be
 // deleted.
-func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured, address string, mayWrite bool) string {
+func waitingToDelete(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, address string, mayWrite bool) string {
 	limit := fmt.Sprintf("or for %d days. That time can start again if its Node is Ready", AbandonDelay/(24*time.Hour))
 	if mayWrite {
 		limit = "because its Node has volumes in use"
@@ -157,7 +157,7 @@ func waitingToDelete(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstru
 		"If the address is wrong, correct it in %s %s. "+
 		"To abandon the host with k0s on it: kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot",
 		address, machine.GetName(), limit, sm.Spec.InfrastructureSpec.Kind, capi.InfrastructureName(machine),
-		sm.Namespace, sm.Name, v1alpha1.AbandonAnnotation, machine.GetUID())
+		sm.Namespace, sm.Name, v1beta1.AbandonAnnotation, machine.GetUID())
 }
 
 // waitingToCreate returns the message of the condition HostAway for a Machine that has to be

@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // The ports of Wake-on-LAN.
@@ -33,7 +33,7 @@ func SendUDP(ctx context.Context, to netip.AddrPort, packet []byte) error {
 //
 // Tenants choose the destination, so it repeats the checks of the API server. Loopback is allowed: it
 // is that of the controller's pod, where only a relay would listen on these ports.
-func (h Hosts) Wake(ctx context.Context, spec *v1alpha1.WakeOnLAN) error {
+func (h Hosts) Wake(ctx context.Context, spec *v1beta1.WakeOnLAN) error {
 	mac, err := net.ParseMAC(strings.ReplaceAll(spec.MACAddress, "-", ":"))
 	if err != nil || len(mac) != 6 {
 		return fmt.Errorf("%q is not a MAC address", spec.MACAddress)

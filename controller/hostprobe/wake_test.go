@@ -9,12 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestWake_SendsOnlyTheMagicPacketToTheUsualPorts(t *testing.T) {
 	const mac = "3C-52-82:0a:1b:2c"
-	for spec, want := range map[v1alpha1.WakeOnLAN]string{
+	for spec, want := range map[v1beta1.WakeOnLAN]string{
 		{MACAddress: mac, Address: "192.0.2.255"}:            "192.0.2.255:9",
 		{MACAddress: mac, Address: "192.0.2.255", Port: 7}:   "192.0.2.255:7",
 		{MACAddress: mac, Address: "192.0.2.255", Port: 53}:  "192.0.2.255:9",

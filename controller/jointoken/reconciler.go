@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/setup"
@@ -69,7 +69,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Reconciler: r,
 		Watches: []setup.Watch{
 			{Object: capi.EmptyMachine(), Handler: &handler.EnqueueRequestForObject{}},
-			{Object: &v1alpha1.ScheduledMachine{}, Handler: &handler.EnqueueRequestForObject{}, Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}}},
+			{Object: &v1beta1.ScheduledMachine{}, Handler: &handler.EnqueueRequestForObject{}, Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}}},
 			{Object: &corev1.Secret{}, Handler: &handler.EnqueueRequestForObject{}},
 		},
 		Options: controller.Options{MaxConcurrentReconciles: workers},
@@ -108,7 +108,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (resul
 // followKubeconfig applies a change of spec.kubeconfigSecretRef. A token is revoked again, because the
 // earlier kubeconfig may have led to another cluster, in which its Secret seemed to be gone.
 func (r *Reconciler) followKubeconfig(ctx context.Context, name types.NamespacedName, tokens []*token) {
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	if len(tokens) == 0 || r.Client.Get(ctx, name, sm) != nil {
 		return
 	}
@@ -126,7 +126,7 @@ func (r *Reconciler) read(ctx context.Context, name types.NamespacedName) (*unst
 	if err != nil || machine == nil || capi.BootstrapKind(machine).Kind != "K0sWorkerConfig" {
 		return nil, token{}, err
 	}
-	sm, data := &v1alpha1.ScheduledMachine{}, &corev1.Secret{}
+	sm, data := &v1beta1.ScheduledMachine{}, &corev1.Secret{}
 	if err := errors.Join(r.Client.Get(ctx, name, sm), r.Client.Get(ctx, name, data)); err != nil || !capi.OwnedBy(machine, sm) {
 		return nil, token{}, client.IgnoreNotFound(err)
 	}

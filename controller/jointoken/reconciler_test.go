@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
@@ -64,7 +64,7 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		"the data of the next Machine":   {rewritten: true, replaced: true, revoked: true},
 	} {
 		now := time.Date(2026, 4, 20, 19, 0, 0, 0, time.UTC)
-		sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
+		sm := &v1beta1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
 		sm.Spec.BootstrapSpec.Kind = "K0sWorkerConfig"
 		machine := capi.Machine(sm)
 		machine.SetCreationTimestamp(metav1.NewTime(now))
@@ -102,8 +102,8 @@ func TestReconcile_FollowsACorrectedKubeconfig(t *testing.T) {
 		"it did not connect": {}, "it led to another cluster": {otherCluster: true}, "the Machine is gone": {machineGone: true},
 	} {
 		now, children := time.Now(), childcluster.NewFake()
-		sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
-		sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1alpha1.SecretKeyReference{Name: "wrong"}
+		sm := &v1beta1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
+		sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1beta1.SecretKeyReference{Name: "wrong"}
 		machine := capi.Machine(sm)
 		machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": sm.Name}}
 		r := &Reconciler{Children: children.Cache, Now: func() time.Time { return now }}
@@ -131,13 +131,13 @@ func TestReconcile_FollowsACorrectedKubeconfig(t *testing.T) {
 
 // deliverUpdate passes a change of a ScheduledMachine through the controller's watches, and
 // reconciles what they enqueue.
-func deliverUpdate(t *testing.T, r *Reconciler, old, edited *v1alpha1.ScheduledMachine) {
+func deliverUpdate(t *testing.T, r *Reconciler, old, edited *v1beta1.ScheduledMachine) {
 	t.Helper()
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[ctrl.Request]())
 	defer queue.ShutDown()
 	update := event.UpdateEvent{ObjectOld: old, ObjectNew: edited}
 	for _, watch := range r.Controller().Watches {
-		if _, watched := watch.Object.(*v1alpha1.ScheduledMachine); watched && predicate.And(watch.Predicates...).Update(update) {
+		if _, watched := watch.Object.(*v1beta1.ScheduledMachine); watched && predicate.And(watch.Predicates...).Update(update) {
 			watch.Handler.Update(t.Context(), update, queue)
 		}
 	}
@@ -150,8 +150,8 @@ func deliverUpdate(t *testing.T, r *Reconciler, old, edited *v1alpha1.ScheduledM
 
 // In the wrong cluster the token seems to be revoked, so no requeue would notice the correction.
 func TestController_RevokesTokenWhenTheKubeconfigIsEdited(t *testing.T) {
-	sm := &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1", Generation: 1}}
-	sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1alpha1.SecretKeyReference{Name: "wrong"}
+	sm := &v1beta1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1", Generation: 1}}
+	sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1beta1.SecretKeyReference{Name: "wrong"}
 	edited := sm.DeepCopy()
 	edited.Generation, edited.Spec.KubeconfigSecretRef.Name = 2, "right"
 	machine, data := capi.Machine(sm), cached(t, "abc123.0123456789abcdef")

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/json"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -30,7 +30,7 @@ type Child struct {
 }
 
 // SkippedChecks returns the checks of a host that are known not to apply to its cluster.
-func SkippedChecks(sm *v1alpha1.ScheduledMachine, child Child, now time.Time) []string {
+func SkippedChecks(sm *v1beta1.ScheduledMachine, child Child, now time.Time) []string {
 	var skipped []string
 	rewritten := rewrittenFilters(sm, child.DaemonSets, now)
 	if !rewritten.ipv4 {
@@ -48,14 +48,14 @@ func SkippedChecks(sm *v1alpha1.ScheduledMachine, child Child, now time.Time) []
 type families struct{ ipv4, ipv6 bool }
 
 // rewrittenFilters returns the IP families whose table "filter" kube-router may rewrite.
-func rewrittenFilters(sm *v1alpha1.ScheduledMachine, daemonSets []appsv1.DaemonSet, now time.Time) families {
+func rewrittenFilters(sm *v1beta1.ScheduledMachine, daemonSets []appsv1.DaemonSet, now time.Time) families {
 	if seen, found := kubeRouterIn(daemonSets); found {
 		return seen
 	}
 	if declared, valid := declaredFamilies(sm); valid {
 		return declared
 	}
-	if sm.Annotations[v1alpha1.KubeRouterAnnotation] != "" {
+	if sm.Annotations[v1beta1.KubeRouterAnnotation] != "" {
 		return families{ipv4: true, ipv6: true} // mistyped; it may announce a kube-router
 	}
 	complete := slices.ContainsFunc(daemonSets, func(d appsv1.DaemonSet) bool { return now.Sub(d.CreationTimestamp.Time) > manifestsDelay })
@@ -108,7 +108,7 @@ func RouterOf(daemonSets []appsv1.DaemonSet) Router {
 }
 
 // DeclaresRouter reports whether KubeRouterAnnotation names an IP family.
-func DeclaresRouter(sm *v1alpha1.ScheduledMachine) bool {
+func DeclaresRouter(sm *v1beta1.ScheduledMachine) bool {
 	declared, _ := declaredFamilies(sm)
 	return declared != families{}
 }
@@ -124,8 +124,8 @@ func mayBeOn(words []string, flag string, byDefault bool) bool {
 	return byDefault
 }
 
-func declaredFamilies(sm *v1alpha1.ScheduledMachine) (declared families, valid bool) {
-	value := strings.ToLower(strings.Trim(sm.Annotations[v1alpha1.KubeRouterAnnotation], " \t\r\n\"'"))
+func declaredFamilies(sm *v1beta1.ScheduledMachine) (declared families, valid bool) {
+	value := strings.ToLower(strings.Trim(sm.Annotations[v1beta1.KubeRouterAnnotation], " \t\r\n\"'"))
 	declared, valid = map[string]families{
 		"none": {}, "ipv4": {ipv4: true}, "ipv6": {ipv6: true}, "dualstack": {ipv4: true, ipv6: true},
 	}[strings.ReplaceAll(value, "-", "")]
@@ -134,11 +134,11 @@ func declaredFamilies(sm *v1alpha1.ScheduledMachine) (declared families, valid b
 
 // ExplainRefusal returns the message of a refusal, and names a mistyped annotation that was meant to
 // prevent it.
-func ExplainRefusal(sm *v1alpha1.ScheduledMachine, reason JoinRefusalReason) string {
+func ExplainRefusal(sm *v1beta1.ScheduledMachine, reason JoinRefusalReason) string {
 	_, valid := declaredFamilies(sm)
-	mistyped := !valid && sm.Annotations[v1alpha1.KubeRouterAnnotation] != ""
+	mistyped := !valid && sm.Annotations[v1beta1.KubeRouterAnnotation] != ""
 	if byFirewall := reason == FirewallAtRisk || reason == FirewallUntested; byFirewall && mistyped {
-		return "The annotation " + v1alpha1.KubeRouterAnnotation + " is ignored: set it to none, ipv4, ipv6 or dual-stack. " + reason.Message()
+		return "The annotation " + v1beta1.KubeRouterAnnotation + " is ignored: set it to none, ipv4, ipv6 or dual-stack. " + reason.Message()
 	}
 	return reason.Message()
 }

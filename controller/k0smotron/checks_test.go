@@ -10,11 +10,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
-func declaring(kubeRouter string) *v1alpha1.ScheduledMachine {
-	return &v1alpha1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{v1alpha1.KubeRouterAnnotation: kubeRouter}}}
+func declaring(kubeRouter string) *v1beta1.ScheduledMachine {
+	return &v1beta1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{v1beta1.KubeRouterAnnotation: kubeRouter}}}
 }
 
 func TestSkippedChecks(t *testing.T) {
@@ -53,7 +53,7 @@ func TestSkippedChecks(t *testing.T) {
 }
 
 func TestExplainRefusal_NamesMistypedAnnotation(t *testing.T) {
-	require.Contains(t, ExplainRefusal(declaring("non"), FirewallAtRisk), v1alpha1.KubeRouterAnnotation)
+	require.Contains(t, ExplainRefusal(declaring("non"), FirewallAtRisk), v1beta1.KubeRouterAnnotation)
 	require.Equal(t, DiskFull.Message(), ExplainRefusal(declaring("non"), DiskFull))
 	for _, value := range []string{"", "ipv4"} {
 		require.Equal(t, FirewallAtRisk.Message(), ExplainRefusal(declaring(value), FirewallAtRisk))

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/json"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -116,7 +116,7 @@ func explainLogin(namespace, failureMessage string) string {
 }
 
 // JoinSpec returns a hash of the fields that decide whether a host can be set up.
-func JoinSpec(sm *v1alpha1.ScheduledMachine) string {
+func JoinSpec(sm *v1beta1.ScheduledMachine) string {
 	spec := sm.Spec
 	fields := []any{
 		specOf(spec.BootstrapSpec), specOf(spec.InfrastructureSpec), spec.Isolation(), spec.HostPriority, spec.MemoryReserve,

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestExplainFailure(t *testing.T) {
@@ -92,10 +92,10 @@ func TestFailureMessage_FallsBackToTheCondition(t *testing.T) {
 }
 
 func TestJoinSpec_HashesTheEffectiveIsolation(t *testing.T) {
-	hash := func(priority v1alpha1.HostPriority, isolation v1alpha1.HostIsolation) string {
-		return JoinSpec(&v1alpha1.ScheduledMachine{Spec: v1alpha1.ScheduledMachineSpec{HostPriority: priority, HostIsolation: isolation}})
+	hash := func(priority v1beta1.HostPriority, isolation v1beta1.HostIsolation) string {
+		return JoinSpec(&v1beta1.ScheduledMachine{Spec: v1beta1.ScheduledMachineSpec{HostPriority: priority, HostIsolation: isolation}})
 	}
-	require.Equal(t, hash("", v1alpha1.HostIsolationFull), hash("", ""))
+	require.Equal(t, hash("", v1beta1.HostIsolationFull), hash("", ""))
 	stored := sha256.Sum256([]byte(`[null,null,"","Normal",""]`))
-	require.Equal(t, hex.EncodeToString(stored[:16]), hash(v1alpha1.HostPriorityNormal, ""), "a server keeps its Machine")
+	require.Equal(t, hex.EncodeToString(stored[:16]), hash(v1beta1.HostPriorityNormal, ""), "a server keeps its Machine")
 }

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -24,7 +24,7 @@ const defaultSSHPort = 22
 // GetsJoinCheck reports whether the host is checked before it joins. This requires a K0sWorkerConfig for
 // Linux and a RemoteMachine that k0smotron reaches over SSH, without a pool and without a
 // provisionJob.
-func GetsJoinCheck(sm *v1alpha1.ScheduledMachine) bool {
+func GetsJoinCheck(sm *v1beta1.ScheduledMachine) bool {
 	bootstrap, remote := specOf(sm.Spec.BootstrapSpec), specOf(sm.Spec.InfrastructureSpec)
 	if bootstrap == nil || remote == nil {
 		return false
@@ -37,24 +37,24 @@ func GetsJoinCheck(sm *v1alpha1.ScheduledMachine) bool {
 // GetsCleanUp reports whether a new Machine gets clean-up commands that kill the processes of its
 // pods, so that its deletion need not wait for the kubelet. This is the case if GetsJoinCheck is true
 // and the user gives no clean-up commands. For an existing Machine use CleanUpKillsPods.
-func GetsCleanUp(sm *v1alpha1.ScheduledMachine) bool {
+func GetsCleanUp(sm *v1beta1.ScheduledMachine) bool {
 	return GetsJoinCheck(sm) && isEmpty(specOf(sm.Spec.InfrastructureSpec)[cleanUpField(sm.Spec.InfrastructureSpec)])
 }
 
 // CleanUpKillsPods reports whether an existing Machine was created with these clean-up commands.
 func CleanUpKillsPods(machine *unstructured.Unstructured) bool {
-	killsPods, err := strconv.ParseBool(machine.GetAnnotations()[v1alpha1.CleansPodsAnnotation])
+	killsPods, err := strconv.ParseBool(machine.GetAnnotations()[v1beta1.CleansPodsAnnotation])
 	return err == nil && killsPods
 }
 
 // JoinCheckOutdated reports whether spec.killIfCommands or spec.lendWhileLocked has changed since the
 // Machine was created, so that its host has an outdated check.
-func JoinCheckOutdated(sm *v1alpha1.ScheduledMachine, machine *unstructured.Unstructured) bool {
-	storedHash, known := machine.GetAnnotations()[v1alpha1.JoinCheckAnnotation]
+func JoinCheckOutdated(sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured) bool {
+	storedHash, known := machine.GetAnnotations()[v1beta1.JoinCheckAnnotation]
 	return known && storedHash != joinCheck(sm)
 }
 
-func joinCheck(sm *v1alpha1.ScheduledMachine) string {
+func joinCheck(sm *v1beta1.ScheduledMachine) string {
 	hash := reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash()
 	if sm.Spec.LendWhileLocked {
 		return hash + "-lend-while-locked"
@@ -75,7 +75,7 @@ func SSHAddress(infrastructure *unstructured.Unstructured) (host string, port in
 
 // addJoinCommand adds the files of the host check before the user's files, its commands around
 // the user's commands, and the kubelet's flags.
-func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured, skippedChecks []string) {
+func addJoinCommand(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstructured, skippedChecks []string) {
 	spec := bootstrap.Object["spec"].(map[string]any)
 	join := joinOf(sm, spec)
 	join.SkippedChecks, join.Files = skippedChecks, stageFiles(spec)
@@ -103,7 +103,7 @@ func addJoinCommand(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstr
 	}
 }
 
-func addCleanUpCommands(sm *v1alpha1.ScheduledMachine, remoteMachine *unstructured.Unstructured) {
+func addCleanUpCommands(sm *v1beta1.ScheduledMachine, remoteMachine *unstructured.Unstructured) {
 	var commands []any
 	for _, command := range hostscripts.CleanUpCommands(clusterOf(sm) + "/" + sm.Name) {
 		commands = append(commands, command)
@@ -111,14 +111,14 @@ func addCleanUpCommands(sm *v1alpha1.ScheduledMachine, remoteMachine *unstructur
 	remoteMachine.Object["spec"].(map[string]any)[cleanUpField(sm.Spec.InfrastructureSpec)] = commands
 }
 
-func cleanUpField(template v1alpha1.ObjectTemplate) string {
+func cleanUpField(template v1beta1.ObjectTemplate) string {
 	if schema.FromAPIVersionAndKind(template.APIVersion, template.Kind).Version == "v1beta1" {
 		return "customCleanUpCommands"
 	}
 	return "cleanUpCommands"
 }
 
-func isKind(template v1alpha1.ObjectTemplate, kind string) bool {
+func isKind(template v1beta1.ObjectTemplate, kind string) bool {
 	return schema.FromAPIVersionAndKind(template.APIVersion, template.Kind).GroupKind().String() == kind
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestJoinRefusal(t *testing.T) {
@@ -29,7 +29,7 @@ func TestJoinRefusal(t *testing.T) {
 }
 
 func TestJoinOf_RecognizesStandardKubeletDirectory(t *testing.T) {
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	standard := func(args ...any) bool { return joinOf(sm, map[string]any{"args": args}).StandardKubeletDirectory }
 	require.True(t, standard("--kubelet-root-dir=/var/lib/kubelet", "--debug"))
 	require.True(t, standard("--kubelet-root-dir", `"/var/lib/kubelet/"`))
@@ -52,13 +52,13 @@ func TestJoinOf_ReadsArgumentsOfK0s(t *testing.T) {
 		for _, argument := range test.args {
 			args = append(args, argument)
 		}
-		join := joinOf(&v1alpha1.ScheduledMachine{}, map[string]any{"args": args})
+		join := joinOf(&v1beta1.ScheduledMachine{}, map[string]any{"args": args})
 		require.Equal(t, []any{test.directories, test.port, test.external}, []any{join.Directories, join.KubeletPort, join.ExternalRuntime})
 	}
 }
 
 func TestLendWhileLocked_ReachesTheHostAndOutdatesItsCheck(t *testing.T) {
-	sm := &v1alpha1.ScheduledMachine{Spec: v1alpha1.ScheduledMachineSpec{KillIfCommands: []string{"idea"}}}
+	sm := &v1beta1.ScheduledMachine{Spec: v1beta1.ScheduledMachineSpec{KillIfCommands: []string{"idea"}}}
 	before := joinCheck(sm)
 	sm.Spec.LendWhileLocked = true
 	require.NotEqual(t, before, joinCheck(sm))
@@ -72,11 +72,11 @@ func TestJoinOf_LeavesPortToWorkerProfile(t *testing.T) {
 		"--profile desk":                         true,
 		"--kubelet-extra-args=--profiling=false": false,
 	} {
-		join := joinOf(&v1alpha1.ScheduledMachine{}, map[string]any{"args": []any{argument}})
+		join := joinOf(&v1beta1.ScheduledMachine{}, map[string]any{"args": []any{argument}})
 		require.Equal(t, want, join.PortInProfile, argument)
 	}
 	both := map[string]any{"args": []any{"--profile=desk", "--kubelet-extra-args=--port=10260"}}
-	require.False(t, joinOf(&v1alpha1.ScheduledMachine{}, both).PortInProfile, "the flag overrides the profile")
+	require.False(t, joinOf(&v1beta1.ScheduledMachine{}, both).PortInProfile, "the flag overrides the profile")
 }
 
 func TestJoinOf_KnowsOwnDiskThresholds(t *testing.T) {
@@ -85,7 +85,7 @@ func TestJoinOf_KnowsOwnDiskThresholds(t *testing.T) {
 		"--profile=desks": true,
 		"--kubelet-extra-args=--eviction-soft=nodefs.available<5Gi": false,
 	} {
-		join := joinOf(&v1alpha1.ScheduledMachine{}, map[string]any{"args": []any{argument}})
+		join := joinOf(&v1beta1.ScheduledMachine{}, map[string]any{"args": []any{argument}})
 		require.Equal(t, want, join.OwnDiskThresholds, argument)
 	}
 }

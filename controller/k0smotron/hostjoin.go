@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -17,7 +17,7 @@ const kubeletArgument = "--kubelet-extra-args"
 
 // joinOf describes the join of a host from the spec of its K0sWorkerConfig. A user who gives the
 // kubelet a cgroup root also decides on its priority.
-func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts.Join {
+func joinOf(sm *v1beta1.ScheduledMachine, bootstrap map[string]any) hostscripts.Join {
 	others, flags := splitArguments(bootstrap)
 	ownCgroups := strings.Contains(flags, "--cgroup-root=") || strings.Contains(flags, "--cgroups-per-qos=false")
 	remote := specOf(sm.Spec.InfrastructureSpec)
@@ -26,13 +26,13 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	join := hostscripts.Join{
 		Machine:         sm.Name,
 		Cluster:         clusterOf(sm),
-		NeedsAgent:      len(sm.Spec.KillIfCommands) > 0 && agentCheck != v1alpha1.AgentCheckOff,
+		NeedsAgent:      len(sm.Spec.KillIfCommands) > 0 && agentCheck != v1beta1.AgentCheckOff,
 		HasOwner:        sm.Spec.HasOwner(),
 		KillIfCommands:  sm.Spec.KillIfCommands,
 		LendWhileLocked: sm.Spec.LendWhileLocked,
 		Token:           fileIn(bootstrap["workingDir"], "/etc", "k0s.token"),
 		Uploaded:        []string{fileIn(remote["workingDir"], "/etc/k0smotron", "k0s_install.sh"), ingress + "ca.crt", ingress + "server.crt", ingress + "server.key"},
-		Idle:            sm.Spec.HostPriority != v1alpha1.HostPriorityNormal && !ownCgroups,
+		Idle:            sm.Spec.HostPriority != v1beta1.HostPriorityNormal && !ownCgroups,
 		MemoryReserve:   sm.Spec.MemoryReserve,
 		Isolation:       string(sm.Spec.Isolation()),
 		MACAddress:      macAddress(sm),
@@ -56,11 +56,11 @@ func joinOf(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) hostscripts
 	return join
 }
 
-func clusterOf(sm *v1alpha1.ScheduledMachine) string { return sm.Namespace + "/" + sm.Spec.ClusterName }
+func clusterOf(sm *v1beta1.ScheduledMachine) string { return sm.Namespace + "/" + sm.Spec.ClusterName }
 
 // KubeletPort returns the kubelet's --port in spec.bootstrapSpec, or else 10250. A port that a
 // worker profile sets or the shell computes is not known.
-func KubeletPort(sm *v1alpha1.ScheduledMachine) string {
+func KubeletPort(sm *v1beta1.ScheduledMachine) string {
 	return joinOf(sm, specOf(sm.Spec.BootstrapSpec)).KubeletPort
 }
 
@@ -129,7 +129,7 @@ func stageFiles(bootstrap map[string]any) (paths []string) {
 // uses the last of several flags with one name.
 func addKubeletFlags(bootstrap map[string]any, join hostscripts.Join) {
 	reserves := join.MemoryReserve == "" || strings.ContainsAny(join.MemoryReserve, "123456789")
-	limitsDisk := v1alpha1.HostIsolation(join.Isolation).HidesFiles()
+	limitsDisk := v1beta1.HostIsolation(join.Isolation).HidesFiles()
 	needsFlags := reserves || join.Idle || limitsDisk || join.MACAddress != ""
 	if _, ok := listOf(bootstrap, "args"); !ok || !needsFlags {
 		return
@@ -170,7 +170,7 @@ func splitArguments(bootstrap map[string]any) (others []any, flags string) {
 
 // ValidateArguments returns an error if the kubelet's flags cannot be merged into one argument.
 // k0smotron removes the quotes at both ends of the value, whether or not they are a pair.
-func ValidateArguments(sm *v1alpha1.ScheduledMachine) error {
+func ValidateArguments(sm *v1beta1.ScheduledMachine) error {
 	if !GetsJoinCheck(sm) {
 		return nil
 	}

@@ -5,14 +5,14 @@ import (
 	"regexp"
 	"strings"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Computed stands for each part of a label that only the host knows, such as $(hostname).
 const Computed = "$"
 
 // KubeletLabels returns the labels that the args of a K0sWorkerConfig pass to the kubelet.
-func KubeletLabels(sm *v1alpha1.ScheduledMachine) map[string]string {
+func KubeletLabels(sm *v1beta1.ScheduledMachine) map[string]string {
 	if !isKind(sm.Spec.BootstrapSpec, workerConfigKind) {
 		return nil
 	}

@@ -11,32 +11,32 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
 // pastedScript is the path of the script that the sample of 1.5.0 had in spec.bootstrapSpec.
 const pastedScript = "/etc/5spot-network.sh"
 
-func isDedicated(sm *v1alpha1.ScheduledMachine) bool {
-	return sm.Spec.HostNetworking == v1alpha1.HostNetworkingDedicated
+func isDedicated(sm *v1beta1.ScheduledMachine) bool {
+	return sm.Spec.HostNetworking == v1beta1.HostNetworkingDedicated
 }
 
 // HasOwnNetwork reports whether k0s runs in a network namespace, because of spec.hostNetworking or
 // a file of the user. The cluster then has no part in the host's network.
-func HasOwnNetwork(sm *v1alpha1.ScheduledMachine) bool {
+func HasOwnNetwork(sm *v1beta1.ScheduledMachine) bool {
 	return isDedicated(sm) || hasNamespaceDropIn(sm)
 }
 
 // FiltersPods reports whether the host's firewall keeps pods from the owner's networks. With a network
 // namespace of its own, the cluster cannot reach them, whatever its network plugin is.
-func FiltersPods(sm *v1alpha1.ScheduledMachine) bool {
-	return sm.Spec.Isolation() == v1alpha1.HostIsolationFull && GetsJoinCheck(sm) && !HasOwnNetwork(sm)
+func FiltersPods(sm *v1beta1.ScheduledMachine) bool {
+	return sm.Spec.Isolation() == v1beta1.HostIsolationFull && GetsJoinCheck(sm) && !HasOwnNetwork(sm)
 }
 
 // hasNamespaceDropIn reports whether a file of the K0sWorkerConfig gives k0s a network namespace.
 // The host's scripts look for the same line on its disk.
-func hasNamespaceDropIn(sm *v1alpha1.ScheduledMachine) bool {
+func hasNamespaceDropIn(sm *v1beta1.ScheduledMachine) bool {
 	setting := regexp.MustCompile(`(?m)^NetworkNamespacePath=/`)
 	files, _ := listOf(specOf(sm.Spec.BootstrapSpec), "files")
 	return slices.ContainsFunc(files, func(entry any) bool {
@@ -50,13 +50,13 @@ func hasNamespaceDropIn(sm *v1alpha1.ScheduledMachine) bool {
 
 // HasPastedScript reports whether spec.bootstrapSpec contains or runs the network script from the
 // sample of 1.5.0.
-func HasPastedScript(sm *v1alpha1.ScheduledMachine) bool {
+func HasPastedScript(sm *v1beta1.ScheduledMachine) bool {
 	return strings.Contains(fmt.Sprint(specOf(sm.Spec.BootstrapSpec)), pastedScript)
 }
 
 // ValidateNetworking returns an error if the spec asks for a dedicated IP that the host scripts
 // cannot provide. Such a machine must not join, because it would use the owner's network.
-func ValidateNetworking(sm *v1alpha1.ScheduledMachine) error {
+func ValidateNetworking(sm *v1beta1.ScheduledMachine) error {
 	if !isDedicated(sm) {
 		return nil
 	}
@@ -79,7 +79,7 @@ func ValidateNetworking(sm *v1alpha1.ScheduledMachine) error {
 // uses nothing from the host's disk, which may be cloned, and no UID, which a restore changes. The
 // SSH address separates management clusters that use the same names. DHCP reservations depend on
 // the result, so the formula must not change.
-func macAddress(sm *v1alpha1.ScheduledMachine) string {
+func macAddress(sm *v1beta1.ScheduledMachine) string {
 	if !isDedicated(sm) {
 		return ""
 	}
@@ -89,15 +89,15 @@ func macAddress(sm *v1alpha1.ScheduledMachine) string {
 }
 
 // NetworkLabels returns the label with the MAC address of a dedicated IP, or nil.
-func NetworkLabels(sm *v1alpha1.ScheduledMachine) labels.Set {
+func NetworkLabels(sm *v1beta1.ScheduledMachine) labels.Set {
 	if !isDedicated(sm) {
 		return nil
 	}
-	return labels.Set{v1alpha1.MACAddressLabel: strings.ReplaceAll(macAddress(sm), ":", "-")}
+	return labels.Set{v1beta1.MACAddressLabel: strings.ReplaceAll(macAddress(sm), ":", "-")}
 }
 
 // addNetworkLabels labels a bootstrap object and its Node. k0s adds up several --labels.
-func addNetworkLabels(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
+func addNetworkLabels(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
 	spec, set := bootstrap.Object["spec"].(map[string]any), NetworkLabels(sm)
 	if args, ok := listOf(spec, "args"); ok && set != nil {
 		spec["args"] = slices.Concat([]any{"--labels=" + set.String()}, args)
@@ -109,7 +109,7 @@ func addNetworkLabels(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Uns
 func explainAddress(namespace string, status int) string {
 	return map[int]string{
 		hostscripts.StatusNoLease: "no DHCP server offers it a lease. Allow its MAC address on the switch port and in DHCP. " +
-			"To show the MAC address: kubectl -n " + namespace + " get machines -L " + v1alpha1.MACAddressLabel,
+			"To show the MAC address: kubectl -n " + namespace + " get machines -L " + v1beta1.MACAddressLabel,
 		hostscripts.StatusNoDHCPClient: "the host lacks udhcpc. Install the package busybox",
 		hostscripts.StatusNoUplink:     "no wired interface of the host has a carrier and a default route. Connect its Ethernet cable",
 		hostscripts.StatusNoRouter:     "its DHCP lease has no router. Set option 3 on the DHCP server",

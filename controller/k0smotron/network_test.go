@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -23,16 +23,16 @@ const (
 )
 
 // manifest reads a ScheduledMachine after replacing pairs of texts.
-func manifest(t *testing.T, path string, replacements ...string) *v1alpha1.ScheduledMachine {
+func manifest(t *testing.T, path string, replacements ...string) *v1beta1.ScheduledMachine {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	var sm v1alpha1.ScheduledMachine
+	var sm v1beta1.ScheduledMachine
 	require.NoError(t, yaml.UnmarshalStrict([]byte(strings.NewReplacer(replacements...).Replace(string(text))), &sm))
 	return &sm
 }
 
-func extendedSpec(sm *v1alpha1.ScheduledMachine) map[string]any {
+func extendedSpec(sm *v1beta1.ScheduledMachine) map[string]any {
 	spec := specOf(sm.Spec.BootstrapSpec)
 	ExtendBootstrap(sm, &unstructured.Unstructured{Object: map[string]any{"spec": spec}})
 	return spec
@@ -42,7 +42,7 @@ func TestHasOwnNetwork(t *testing.T) {
 	for path, want := range map[string]bool{dedicatedSample: true, pastedSample: true, samplePrefix + "offline.yaml": false, samplePrefix + "desk.yaml": false} {
 		require.Equal(t, want, HasOwnNetwork(manifest(t, path)), path)
 	}
-	require.False(t, HasOwnNetwork(&v1alpha1.ScheduledMachine{}))
+	require.False(t, HasOwnNetwork(&v1beta1.ScheduledMachine{}))
 }
 
 func TestDedicated_ReachesHostAndNode(t *testing.T) {
@@ -83,7 +83,7 @@ func TestValidateNetworking_RejectsWhatWouldUseNetworkOfOwner(t *testing.T) {
 	} {
 		sm := manifest(t, dedicatedSample, test[0], test[1])
 		require.ErrorContains(t, ValidateNetworking(sm), test[2])
-		sm.Spec.HostNetworking = v1alpha1.HostNetworkingShared
+		sm.Spec.HostNetworking = v1beta1.HostNetworkingShared
 		require.NoError(t, ValidateNetworking(sm))
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // addTaints makes the Node of a K0sWorkerConfig register with spec.nodeTaints, because the scheduler
@@ -21,11 +21,11 @@ import (
 // k0s adds up several --taints, but they replace the registerWithTaints of a worker profile. With
 // --profile, with other providers, and on a workstation that has turned the agent check off, the
 // controller adds the taints to the Node later.
-func addTaints(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
+func addTaints(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
 	spec := bootstrap.Object["spec"].(map[string]any)
 	taints, owned := taintsToRegister(sm, spec)
 	if owned != "" {
-		bootstrap.SetAnnotations(labels.Merge(bootstrap.GetAnnotations(), labels.Set{v1alpha1.RegisteredTaintsAnnotation: owned}))
+		bootstrap.SetAnnotations(labels.Merge(bootstrap.GetAnnotations(), labels.Set{v1beta1.RegisteredTaintsAnnotation: owned}))
 	}
 	if len(taints) > 0 {
 		args, _ := listOf(spec, "args")
@@ -35,14 +35,14 @@ func addTaints(sm *v1alpha1.ScheduledMachine, bootstrap *unstructured.Unstructur
 
 // taintsToRegister returns the taints that addTaints passes to k0s, and the part that is from
 // spec.nodeTaints.
-func taintsToRegister(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) (taints []string, owned string) {
+func taintsToRegister(sm *v1beta1.ScheduledMachine, bootstrap map[string]any) (taints []string, owned string) {
 	args, ok := listOf(bootstrap, "args")
 	text := fmt.Sprint(args)
 	if !ok || !isKind(sm.Spec.BootstrapSpec, workerConfigKind) || strings.Contains(text, "--profile") {
 		return nil, ""
 	}
 	if len(sm.Spec.KillIfCommands) > 0 {
-		if check, _ := sm.AgentCheck(); check == v1alpha1.AgentCheckOff || strings.Contains(text, reclaim.TaintAgentNotArmed) {
+		if check, _ := sm.AgentCheck(); check == v1beta1.AgentCheckOff || strings.Contains(text, reclaim.TaintAgentNotArmed) {
 			return nil, ""
 		}
 		taints = append(taints, reclaim.TaintAgentNotArmed+":NoSchedule")
@@ -55,7 +55,7 @@ func taintsToRegister(sm *v1alpha1.ScheduledMachine, bootstrap map[string]any) (
 
 // OverridesTaints reports whether the kubelet's --register-with-taints replaces taints that the
 // controller passes to k0s.
-func OverridesTaints(sm *v1alpha1.ScheduledMachine) bool {
+func OverridesTaints(sm *v1beta1.ScheduledMachine) bool {
 	bootstrap := specOf(sm.Spec.BootstrapSpec)
 	taints, _ := taintsToRegister(sm, bootstrap)
 	return len(taints) > 0 && strings.Contains(fmt.Sprint(bootstrap["args"]), "--register-with-taints")
@@ -63,7 +63,7 @@ func OverridesTaints(sm *v1alpha1.ScheduledMachine) bool {
 
 // nodeTaintsToRegister returns spec.nodeTaints in the format of --taints. It leaves out those that
 // args has already, because the API server rejects a Node with the same key and effect twice.
-func nodeTaintsToRegister(sm *v1alpha1.ScheduledMachine, args string) string {
+func nodeTaintsToRegister(sm *v1beta1.ScheduledMachine, args string) string {
 	var texts []string
 	for _, taint := range sm.Spec.NodeTaints {
 		if !hasTaint(args, taint) {
@@ -86,7 +86,7 @@ const (
 // their quotes, because a quote can be all that separates the key from the text before it.
 //
 // The key gpu does not match the value in dedicated=gpu, however that is quoted.
-func hasTaint(args string, taint v1alpha1.NodeTaint) bool {
+func hasTaint(args string, taint v1beta1.NodeTaint) bool {
 	const (
 		literal = "[^\\s:,`]"
 		value   = `(` + literal + `|` + substitution + `)*`
@@ -115,11 +115,11 @@ func variablesOf(args string) string {
 }
 
 // RegisteredTaints returns those of spec.nodeTaints with which the Node of a Machine registers.
-func RegisteredTaints(machine *unstructured.Unstructured) (taints []v1alpha1.NodeTaint) {
-	for text := range strings.SplitSeq(machine.GetAnnotations()[v1alpha1.RegisteredTaintsAnnotation], ",") {
+func RegisteredTaints(machine *unstructured.Unstructured) (taints []v1beta1.NodeTaint) {
+	for text := range strings.SplitSeq(machine.GetAnnotations()[v1beta1.RegisteredTaintsAnnotation], ",") {
 		if pair, effect, found := strings.Cut(text, ":"); found {
 			key, value, _ := strings.Cut(pair, "=")
-			taints = append(taints, v1alpha1.NodeTaint{Key: key, Value: value, Effect: corev1.TaintEffect(effect)})
+			taints = append(taints, v1beta1.NodeTaint{Key: key, Value: value, Effect: corev1.TaintEffect(effect)})
 		}
 	}
 	return taints

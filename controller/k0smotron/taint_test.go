@@ -8,16 +8,16 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestAddTaints(t *testing.T) {
-	type machine = v1alpha1.ScheduledMachine
+	type machine = v1beta1.ScheduledMachine
 	const lent, rack, notArmed = "lent=1:NoSchedule", "rack:NoExecute", reclaim.TaintAgentNotArmed + ":NoSchedule"
 	const both = lent + "," + rack
 	server := func(*machine) {}
 	workstation := func(sm *machine) { sm.Spec.KillIfCommands = []string{"idea"} }
-	checkOff := func(sm *machine) { sm.Annotations = map[string]string{v1alpha1.AgentCheckAnnotation: "off"} }
+	checkOff := func(sm *machine) { sm.Annotations = map[string]string{v1beta1.AgentCheckAnnotation: "off"} }
 	for name, tt := range map[string]struct {
 		change func(*machine)
 		args   []any
@@ -44,7 +44,7 @@ func TestAddTaints(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			sm := manifest(t, samplePrefix+"server.yaml")
-			sm.Spec.NodeTaints = []v1alpha1.NodeTaint{
+			sm.Spec.NodeTaints = []v1beta1.NodeTaint{
 				{Key: "lent", Value: "1", Effect: corev1.TaintEffectNoSchedule}, {Key: "rack", Effect: corev1.TaintEffectNoExecute},
 			}
 			tt.change(sm)
@@ -58,7 +58,7 @@ func TestAddTaints(t *testing.T) {
 				spec["args"] = append([]any{"--taints=" + tt.flag}, tt.args...)
 			}
 			if tt.owned != "" {
-				want.SetAnnotations(map[string]string{v1alpha1.RegisteredTaintsAnnotation: tt.owned})
+				want.SetAnnotations(map[string]string{v1beta1.RegisteredTaintsAnnotation: tt.owned})
 			}
 			addTaints(sm, got)
 			require.Equal(t, want, got)
@@ -127,6 +127,6 @@ func TestHasTaint_ReadsArgsLikeAShell(t *testing.T) {
 		`--labels=rack=${A} --taints=other=${B}:NoSchedule`:      false,
 		"--labels=rack=`a` --taints=other=`b`:NoSchedule":        false,
 	} {
-		require.Equal(t, want, hasTaint("["+args+"]", v1alpha1.NodeTaint{Key: "rack", Value: "a", Effect: corev1.TaintEffectNoSchedule}), args)
+		require.Equal(t, want, hasTaint("["+args+"]", v1beta1.NodeTaint{Key: "rack", Value: "a", Effect: corev1.TaintEffectNoSchedule}), args)
 	}
 }

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Finalizer is added to every RemoteMachine at once. k0smotron 2.1 never removes it from one without a
@@ -21,6 +21,6 @@ func IsUnused(object *unstructured.Unstructured) bool {
 	if reflect.DeepEqual(status, map[string]any{"initialization": map[string]any{"provisioned": false}}) {
 		status = nil // k0smotron's conversion gives this status to every new object of v1beta1
 	}
-	attempted := len(status) > 0 || providerID != "" || object.GetAnnotations()[v1alpha1.JoinAttemptAnnotation] != ""
+	attempted := len(status) > 0 || providerID != "" || object.GetAnnotations()[v1beta1.JoinAttemptAnnotation] != ""
 	return object.GroupVersionKind().GroupKind().String() == remoteMachineKind && len(object.GetOwnerReferences()) == 0 && !attempted
 }

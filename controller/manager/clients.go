@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 )
 
@@ -46,7 +46,7 @@ func newClients(mgr ctrl.Manager, counted *metrics.Metrics, o Options) (clients,
 }
 
 func (c clients) Patch(ctx context.Context, object client.Object, patch client.Patch, opts ...client.PatchOption) error {
-	if _, ok := object.(*v1alpha1.ScheduledMachine); ok {
+	if _, ok := object.(*v1beta1.ScheduledMachine); ok {
 		return c.consistent.Patch(ctx, object, patch, opts...)
 	}
 	return c.Client.Patch(ctx, object, patch, opts...)

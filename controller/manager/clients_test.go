@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // slowReader answers with its name after a delay.
@@ -33,7 +33,7 @@ func TestLatest_WaitsOnceForAStalledWatch(t *testing.T) {
 		cache := &slowReader{name: "cache", delay: time.Hour}
 		l := &latest{Reader: &slowReader{name: "live"}, consistent: cache}
 		read := func() string {
-			sm, start := &v1alpha1.ScheduledMachine{}, time.Now()
+			sm, start := &v1beta1.ScheduledMachine{}, time.Now()
 			require.NoError(t, l.Get(t.Context(), client.ObjectKey{}, sm))
 			return sm.Name + " after " + time.Since(start).String()
 		}

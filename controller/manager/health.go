@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 )
@@ -26,7 +26,7 @@ const syncTimeout = 500 * time.Millisecond
 // cluster are synced, so that it can take over. Leadership and child clusters do not matter. It is
 // alive while no reconcile is stuck.
 func addHealth(mgr ctrl.Manager, m *metrics.Metrics) error {
-	for _, object := range []client.Object{&v1alpha1.ScheduledMachine{}, capi.EmptyMachine(), capi.EmptyCluster(), &corev1.Secret{}} {
+	for _, object := range []client.Object{&v1beta1.ScheduledMachine{}, capi.EmptyMachine(), capi.EmptyCluster(), &corev1.Secret{}} {
 		// Without an informer that exists before the start, empty caches would count as synced.
 		if _, err := mgr.GetCache().GetInformer(context.Background(), object, cache.BlockUntilSynced(false)); err != nil {
 			return err

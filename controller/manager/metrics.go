@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 )
@@ -26,7 +26,7 @@ func addStateMetrics(mgr ctrl.Manager, children *childcluster.Cache, o Options) 
 func machines(from client.Reader, children *childcluster.Cache) []metrics.Machine {
 	ctx, cancel := context.WithTimeout(context.Background(), syncTimeout)
 	defer cancel()
-	var all v1alpha1.ScheduledMachineList
+	var all v1beta1.ScheduledMachineList
 	if err := from.List(ctx, &all, client.UnsafeDisableDeepCopy); err != nil {
 		return nil
 	}
@@ -39,9 +39,9 @@ func machines(from client.Reader, children *childcluster.Cache) []metrics.Machin
 }
 
 // lentCores returns the allocatable CPU of an Active machine whose Node takes pods.
-func lentCores(ctx context.Context, children *childcluster.Cache, sm *v1alpha1.ScheduledMachine) float64 {
+func lentCores(ctx context.Context, children *childcluster.Cache, sm *v1beta1.ScheduledMachine) float64 {
 	child, err := children.Get(childcluster.Key(sm))
-	if err != nil || sm.Status.Phase != v1alpha1.PhaseActive || sm.Status.NodeRef == nil {
+	if err != nil || sm.Status.Phase != v1beta1.PhaseActive || sm.Status.NodeRef == nil {
 		return 0
 	}
 	node, _ := child.Node(ctx, sm.Status.NodeRef.Name) // nil after an error

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // restoreCheckInterval is the interval at which the management cluster is checked for a restore.
@@ -49,7 +49,7 @@ func (c restoreCheck) Start(ctx context.Context) error {
 func (c restoreCheck) version(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, restoreCheckInterval)
 	defer cancel()
-	var list v1alpha1.ScheduledMachineList
+	var list v1beta1.ScheduledMachineList
 	if c.live.List(ctx, &list, client.InNamespace(c.namespace), client.Limit(1)) != nil {
 		return ""
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Outcome is the result of a Node's request.
@@ -103,13 +103,13 @@ func New(registry prometheus.Registerer, now func() time.Time) (*Metrics, error)
 // zero creates the series of all labels. Otherwise rate() would miss the first increment of each
 // series.
 func (m *Metrics) zero() {
-	for step := range stepsOf(&v1alpha1.Removal{}) {
+	for step := range stepsOf(&v1beta1.Removal{}) {
 		m.steps.WithLabelValues(causeRequest, step)
 		m.steps.WithLabelValues(causeKillSwitch, step)
 	}
 	m.requested.WithLabelValues()
-	m.replacements.WithLabelValues(v1alpha1.ReasonNodeNotReady)
-	m.replacements.WithLabelValues(v1alpha1.ReasonAgentNotArmed)
+	m.replacements.WithLabelValues(v1beta1.ReasonNodeNotReady)
+	m.replacements.WithLabelValues(v1beta1.ReasonAgentNotArmed)
 	for _, outcome := range []Outcome{Accepted, Ignored, Suspended} {
 		m.requests.WithLabelValues(string(outcome))
 	}

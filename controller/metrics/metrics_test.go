@@ -18,7 +18,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 )
 
@@ -42,9 +42,9 @@ func expect(t *testing.T, registry *prometheus.Registry, metric, samples string)
 func TestSteps_ObservesEachStepOnce(t *testing.T) {
 	m, registry := newMetrics(t, time.Now)
 	at := func(d time.Duration) *metav1.MicroTime { return new(metav1.NewMicroTime(time.Unix(1000, 0).Add(d))) }
-	before := &v1alpha1.ScheduledMachineStatus{}
-	after := &v1alpha1.ScheduledMachineStatus{Reclaim: &v1alpha1.ReclaimStatus{
-		ID: "r-1", RequestedAt: *at(-2 * time.Second), Removal: v1alpha1.Removal{ObservedAt: *at(0)},
+	before := &v1beta1.ScheduledMachineStatus{}
+	after := &v1beta1.ScheduledMachineStatus{Reclaim: &v1beta1.ReclaimStatus{
+		ID: "r-1", RequestedAt: *at(-2 * time.Second), Removal: v1beta1.Removal{ObservedAt: *at(0)},
 	}}
 	m.Steps(before, after)
 	before = after.DeepCopy()
@@ -92,7 +92,7 @@ func sums(t *testing.T, registry *prometheus.Registry, name string) map[string]f
 
 func TestReturn_CountsTheEndOfAHoldOnce(t *testing.T) {
 	m, registry := newMetrics(t, time.Now)
-	held := &v1alpha1.ReclaimStatus{ID: "r-1"}
+	held := &v1beta1.ReclaimStatus{ID: "r-1"}
 	released := held.DeepCopy()
 	released.ReleasedAt = new(metav1.NewMicroTime(time.Unix(1000, 0)))
 	m.Return(nil, nil)
@@ -140,7 +140,7 @@ func TestStuck_ReportsLongReconcile(t *testing.T) {
 
 func TestRegisterState_CountsAtScrape(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	machines := []metrics.Machine{{Phase: v1alpha1.PhaseActive}, {Phase: v1alpha1.PhaseActive, Scheduled: true}, {}}
+	machines := []metrics.Machine{{Phase: v1beta1.PhaseActive}, {Phase: v1beta1.PhaseActive, Scheduled: true}, {}}
 	require.NoError(t, metrics.RegisterState(registry, metrics.Sources{
 		Machines: func() []metrics.Machine { return machines },
 		Children: func() (int, int) { return 3, 1 },
@@ -152,11 +152,11 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 		fivespot_child_clusters{state="connected"} 3
 		fivespot_child_clusters{state="lost"} 1
 	`)
-	machines[2] = metrics.MachineOf(&v1alpha1.ScheduledMachineStatus{Conditions: []metav1.Condition{
-		{Type: v1alpha1.ConditionHostNotClean, Reason: v1alpha1.ReasonKubeletRuns},
-		{Type: v1alpha1.ConditionSpotScheduleResolved, Status: metav1.ConditionFalse},
-		{Type: v1alpha1.ConditionSharedOutage, Status: metav1.ConditionTrue},
-		{Type: v1alpha1.ConditionWakeFailed, Status: metav1.ConditionTrue},
+	machines[2] = metrics.MachineOf(&v1beta1.ScheduledMachineStatus{Conditions: []metav1.Condition{
+		{Type: v1beta1.ConditionHostNotClean, Reason: v1beta1.ReasonKubeletRuns},
+		{Type: v1beta1.ConditionSpotScheduleResolved, Status: metav1.ConditionFalse},
+		{Type: v1beta1.ConditionSharedOutage, Status: metav1.ConditionTrue},
+		{Type: v1beta1.ConditionWakeFailed, Status: metav1.ConditionTrue},
 	}})
 	expect(t, registry, "fivespot_wake_failed_machines", `
 		# HELP fivespot_wake_failed_machines Machines whose host does not answer after Wake-on-LAN packets.
@@ -205,9 +205,9 @@ func TestRegisterState_CountsAtScrape(t *testing.T) {
 
 func TestRegisterState_CountsBlockedMachinesByReason(t *testing.T) {
 	var machines []metrics.Machine
-	for _, reason := range []string{v1alpha1.ReasonDiskPressure, v1alpha1.ReasonRefused, "OfALaterVersion", v1alpha1.ReasonHostRefuses, v1alpha1.ReasonPending} {
-		machines = append(machines, metrics.MachineOf(&v1alpha1.ScheduledMachineStatus{Conditions: []metav1.Condition{
-			{Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: reason},
+	for _, reason := range []string{v1beta1.ReasonDiskPressure, v1beta1.ReasonRefused, "OfALaterVersion", v1beta1.ReasonHostRefuses, v1beta1.ReasonPending} {
+		machines = append(machines, metrics.MachineOf(&v1beta1.ScheduledMachineStatus{Conditions: []metav1.Condition{
+			{Type: v1beta1.ConditionReady, Status: metav1.ConditionFalse, Reason: reason},
 		}}))
 	}
 	registry := prometheus.NewRegistry()
@@ -230,7 +230,7 @@ func TestRegisterState_CountsBlockedMachinesByReason(t *testing.T) {
 func TestWatchErrorHandler_CountsADeniedWatchFromZero(t *testing.T) {
 	m, registry := newMetrics(t, time.Now)
 	handle := m.WatchErrorHandler()
-	reflector := toolscache.NewReflector(&toolscache.ListWatch{}, &v1alpha1.ScheduledMachine{}, nil, 0)
+	reflector := toolscache.NewReflector(&toolscache.ListWatch{}, &v1beta1.ScheduledMachine{}, nil, 0)
 	handle(t.Context(), reflector, fmt.Errorf("failed to list: %w", apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no role"))))
 	expect(t, registry, "fivespot_errors_total", `
 		# HELP fivespot_errors_total Reconcile errors by controller and kind. Failed watches of the management cluster have the controller informers.

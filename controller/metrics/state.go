@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	smstatus "5spot.finos.org/node-reclaim/controller/status"
 )
 
@@ -26,7 +26,7 @@ type Sources struct {
 
 // Machine has the labels of a ScheduledMachine.
 type Machine struct {
-	Phase v1alpha1.Phase
+	Phase v1beta1.Phase
 	// Scheduled reports whether the schedule is open, also while the machine is held out.
 	Scheduled bool
 	// NotClean is the reason of the condition HostNotClean, or "".
@@ -48,11 +48,11 @@ type Machine struct {
 }
 
 // MachineOf returns the labels of a ScheduledMachine.
-func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
-	machine := Machine{Phase: status.Phase, Scheduled: status.InSchedule, Outage: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionSharedOutage)}
-	machine.Unresolved = meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionSpotScheduleResolved)
-	machine.WakeFailed = meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionWakeFailed)
-	if unclean := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostNotClean); unclean != nil {
+func MachineOf(status *v1beta1.ScheduledMachineStatus) Machine {
+	machine := Machine{Phase: status.Phase, Scheduled: status.InSchedule, Outage: meta.IsStatusConditionTrue(status.Conditions, v1beta1.ConditionSharedOutage)}
+	machine.Unresolved = meta.IsStatusConditionFalse(status.Conditions, v1beta1.ConditionSpotScheduleResolved)
+	machine.WakeFailed = meta.IsStatusConditionTrue(status.Conditions, v1beta1.ConditionWakeFailed)
+	if unclean := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionHostNotClean); unclean != nil {
 		machine.NotClean = unclean.Reason
 	}
 	now := time.Now()
@@ -65,10 +65,10 @@ func MachineOf(status *v1alpha1.ScheduledMachineStatus) Machine {
 
 // phases returns all values of the label phase. A ScheduledMachine without a phase has not been
 // reconciled yet and counts as Pending.
-func phases() []v1alpha1.Phase {
-	return []v1alpha1.Phase{
-		v1alpha1.PhasePending, v1alpha1.PhaseActive, v1alpha1.PhaseShuttingDown, v1alpha1.PhaseInactive, v1alpha1.PhaseDisabled,
-		v1alpha1.PhaseTerminated, v1alpha1.PhaseEmergencyRemove, v1alpha1.PhaseError,
+func phases() []v1beta1.Phase {
+	return []v1beta1.Phase{
+		v1beta1.PhasePending, v1beta1.PhaseActive, v1beta1.PhaseShuttingDown, v1beta1.PhaseInactive, v1beta1.PhaseDisabled,
+		v1beta1.PhaseTerminated, v1beta1.PhaseEmergencyRemove, v1beta1.PhaseError,
 	}
 }
 
@@ -123,7 +123,7 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 	}
 	for _, machine := range machines {
 		if machine.Phase == "" {
-			machine.Phase = v1alpha1.PhasePending
+			machine.Phase = v1beta1.PhasePending
 		}
 		counts[Machine{Phase: machine.Phase, Scheduled: machine.Scheduled}]++
 		notClean[machine.NotClean]++
@@ -136,7 +136,7 @@ func (c *stateCollector) Collect(to chan<- prometheus.Metric) {
 	send(c.outage, outage)
 	send(c.wakeFailed, wakeFailed)
 	send(c.unresolved, unresolved)
-	for _, reason := range []string{v1alpha1.ReasonHostSilent, v1alpha1.ReasonKubeletRuns, v1alpha1.ReasonHostCleansUp} {
+	for _, reason := range []string{v1beta1.ReasonHostSilent, v1beta1.ReasonKubeletRuns, v1beta1.ReasonHostCleansUp} {
 		send(c.notClean, notClean[reason], reason)
 	}
 	for _, phase := range phases() {
@@ -171,21 +171,21 @@ func countBlocked(machines []Machine) map[string]int {
 func blockedReasons() []string {
 	return []string{
 		// Each of these has an alert of its own, so FiveSpotMachineBlocked leaves them out.
-		v1alpha1.ReasonAPIError, v1alpha1.ReasonReclaimWaiting, v1alpha1.ReasonNotConnected, v1alpha1.ReasonAgentNotArmed,
-		v1alpha1.ConditionSharedOutage, v1alpha1.ReasonMachineReplaced, v1alpha1.ReasonHostNotClean, smstatus.ScheduleUnresolved,
+		v1beta1.ReasonAPIError, v1beta1.ReasonReclaimWaiting, v1beta1.ReasonNotConnected, v1beta1.ReasonAgentNotArmed,
+		v1beta1.ConditionSharedOutage, v1beta1.ReasonMachineReplaced, v1beta1.ReasonHostNotClean, smstatus.ScheduleUnresolved,
 		// The spec and the status.
-		v1alpha1.ReasonInvalidSchedule, v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNameTaken, v1alpha1.ReasonOtherName,
-		v1alpha1.ReasonKindNotServed, v1alpha1.ReasonRefused, v1alpha1.ReasonAddressInUse, smstatus.StatusOutdated,
+		v1beta1.ReasonInvalidSchedule, v1beta1.ReasonInvalidSpec, v1beta1.ReasonNameTaken, v1beta1.ReasonOtherName,
+		v1beta1.ReasonKindNotServed, v1beta1.ReasonRefused, v1beta1.ReasonAddressInUse, smstatus.StatusOutdated,
 		// The owner's protection.
-		v1alpha1.ReasonNoPodSecurity, v1alpha1.ReasonPoliciesForbidden, v1alpha1.ReasonNoIsolation, v1alpha1.ReasonHostKeyMismatch,
+		v1beta1.ReasonNoPodSecurity, v1beta1.ReasonPoliciesForbidden, v1beta1.ReasonNoIsolation, v1beta1.ReasonHostKeyMismatch,
 		// The join.
-		v1alpha1.ReasonHostUnfit, v1alpha1.ReasonHostAway, v1alpha1.ReasonWaitingForBootstrap, v1alpha1.ReasonWaitingForInfrastructure, v1alpha1.ReasonWaitingForNode,
+		v1beta1.ReasonHostUnfit, v1beta1.ReasonHostAway, v1beta1.ReasonWaitingForBootstrap, v1beta1.ReasonWaitingForInfrastructure, v1beta1.ReasonWaitingForNode,
 		// The Node and its agent.
-		v1alpha1.ReasonNodeNotReady, v1alpha1.ReasonNodeGone, v1alpha1.ReasonNodeIdentityMismatch, v1alpha1.ReasonDiskPressure,
-		v1alpha1.ReasonMemoryPressure, v1alpha1.ReasonPIDPressure, v1alpha1.ReasonNetworkUnavailable,
-		v1alpha1.ReasonInvalidEntry, v1alpha1.ReasonNotProjected, v1alpha1.ReasonNotOurs, v1alpha1.ReasonLabelRefused, v1alpha1.ReasonConfigPending,
+		v1beta1.ReasonNodeNotReady, v1beta1.ReasonNodeGone, v1beta1.ReasonNodeIdentityMismatch, v1beta1.ReasonDiskPressure,
+		v1beta1.ReasonMemoryPressure, v1beta1.ReasonPIDPressure, v1beta1.ReasonNetworkUnavailable,
+		v1beta1.ReasonInvalidEntry, v1beta1.ReasonNotProjected, v1beta1.ReasonNotOurs, v1beta1.ReasonLabelRefused, v1beta1.ReasonConfigPending,
 		// The removal.
-		v1alpha1.ReasonDraining, v1alpha1.ReasonMachineDeleting, v1alpha1.ReasonInfrastructureStuck, v1alpha1.ReasonDeletionHook, v1alpha1.ReasonClusterGone,
+		v1beta1.ReasonDraining, v1beta1.ReasonMachineDeleting, v1beta1.ReasonInfrastructureStuck, v1beta1.ReasonDeletionHook, v1beta1.ReasonClusterGone,
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -24,7 +24,7 @@ const removalLimit = 10 * time.Second
 type orphan struct {
 	node *childcluster.Node
 	// owner is the ScheduledMachine whose host has registered the Node, or nil.
-	owner *v1alpha1.ScheduledMachine
+	owner *v1beta1.ScheduledMachine
 	// requests reports whether the Node has a request that is not ignored.
 	requests bool
 
@@ -88,11 +88,11 @@ func (r *Reconciler) isClaimed(ctx context.Context, node *childcluster.Node, mac
 
 // ownerOf returns the ScheduledMachine without a Machine that has the Node's name, or whose last Node
 // had its name and machine ID. It returns nil while a restore or a move may still bring the Machine.
-func (r *Reconciler) ownerOf(ctx context.Context, key childcluster.ClusterKey, node *childcluster.Node, marked bool, byNode map[string][]unstructured.Unstructured) *v1alpha1.ScheduledMachine {
+func (r *Reconciler) ownerOf(ctx context.Context, key childcluster.ClusterKey, node *childcluster.Node, marked bool, byNode map[string][]unstructured.Unstructured) *v1beta1.ScheduledMachine {
 	candidates, _ := childcluster.OwnersOf(ctx, r.Client, key, node.Name) // a synced cache does not fail
 	for _, sm := range candidates {
 		last := sm.Status.LastHost
-		joinedLast := last != nil && *last == v1alpha1.HostIdentity{NodeName: node.Name, MachineID: node.MachineID}
+		joinedLast := last != nil && *last == v1beta1.HostIdentity{NodeName: node.Name, MachineID: node.MachineID}
 		sameHost := sm.Name == node.Name || joinedLast
 		restoreOver := marked && r.Now().Sub(sm.CreationTimestamp.Time) >= restoreDelay
 		settled := hadMachine(&sm.Status) || restoreOver
@@ -105,8 +105,8 @@ func (r *Reconciler) ownerOf(ctx context.Context, key childcluster.ClusterKey, n
 
 // presumedOwner returns the ScheduledMachine that k0smotron's label or the name of a Node refers
 // to, or nil. It must not be modified.
-func (r *Reconciler) presumedOwner(ctx context.Context, key childcluster.ClusterKey, node *childcluster.Node) *v1alpha1.ScheduledMachine {
-	sm := &v1alpha1.ScheduledMachine{}
+func (r *Reconciler) presumedOwner(ctx context.Context, key childcluster.ClusterKey, node *childcluster.Node) *v1beta1.ScheduledMachine {
+	sm := &v1beta1.ScheduledMachine{}
 	name := types.NamespacedName{Namespace: key.Namespace, Name: cmp.Or(node.MachineName, node.Name)}
 	if r.Client.Get(ctx, name, sm, client.UnsafeDisableDeepCopy) != nil || sm.Spec.ClusterName != key.ClusterName() {
 		return nil
@@ -116,14 +116,14 @@ func (r *Reconciler) presumedOwner(ctx context.Context, key childcluster.Cluster
 
 // requests reports whether a Node has a request that its ScheduledMachine, if there is one, does
 // not ignore.
-func requests(node *childcluster.Node, sm *v1alpha1.ScheduledMachine) bool {
+func requests(node *childcluster.Node, sm *v1beta1.ScheduledMachine) bool {
 	ignored := sm != nil && len(sm.Spec.KillIfCommands) == 0
 	return node.Requested && !ignored
 }
 
 // hadMachine reports whether this controller has created a Machine for the ScheduledMachine. After
 // a restore or a move the status is empty, and the Machine may follow later.
-func hadMachine(status *v1alpha1.ScheduledMachineStatus) bool {
+func hadMachine(status *v1beta1.ScheduledMachineStatus) bool {
 	return status.LastScheduledTime != nil || status.Reclaim != nil || status.Termination != nil
 }
 
@@ -150,7 +150,7 @@ func (r *Reconciler) isAbandoned(ctx context.Context, key childcluster.ClusterKe
 // mayJoinAs reports whether Cluster API may still map a Machine to a Node with another name.
 func mayJoinAs(machine *unstructured.Unstructured, node *childcluster.Node) bool {
 	_, mapped := capi.NodeRef(machine)
-	anyName := node.MachineName == "" && machine.GetAnnotations()[v1alpha1.SystemHostnameAnnotation] == "true"
+	anyName := node.MachineName == "" && machine.GetAnnotations()[v1beta1.SystemHostnameAnnotation] == "true"
 	fits := node.MachineName == machine.GetName() || anyName
 	return !mapped && fits
 }

@@ -9,7 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
@@ -66,7 +66,7 @@ func (r *Reconciler) announce(ctx context.Context, child *childcluster.Connectio
 	if o.node.Unclaimed == childcluster.UnclaimedCordoned {
 		value = childcluster.UnclaimedCordoned // by a previous leader
 	}
-	err := child.PatchNode(ctx, o.node.Name, o.node.UID, childcluster.NodePatch{Annotations: map[string]any{v1alpha1.UnclaimedAnnotation: value}})
+	err := child.PatchNode(ctx, o.node.Name, o.node.UID, childcluster.NodePatch{Annotations: map[string]any{v1beta1.UnclaimedAnnotation: value}})
 	if err == nil {
 		o.announced = r.Now()
 	}
@@ -93,7 +93,7 @@ func (r *Reconciler) free(ctx context.Context, child *childcluster.Connection, o
 		err = child.DeleteNode(ctx, node.Name, node.UID)
 	case !node.Unschedulable:
 		err = childcluster.IgnoreMoved(child.PatchNode(ctx, node.Name, node.UID, childcluster.NodePatch{
-			Annotations: map[string]any{v1alpha1.UnclaimedAnnotation: childcluster.UnclaimedCordoned}, Unschedulable: new(true),
+			Annotations: map[string]any{v1beta1.UnclaimedAnnotation: childcluster.UnclaimedCordoned}, Unschedulable: new(true),
 		}))
 	}
 	if err := errors.Join(err, group.Wait()); err != nil || o.unmounts {
@@ -108,6 +108,6 @@ func (r *Reconciler) reportNotClean(ctx context.Context, o *orphan) error {
 		return nil
 	}
 	sm := o.owner.DeepCopy()
-	hostprobe.SetNotClean(sm, v1alpha1.ReasonKubeletRuns, "The host had a Node without a Machine, which was deleted", r.Now())
+	hostprobe.SetNotClean(sm, v1beta1.ReasonKubeletRuns, "The host had a Node without a Machine, which was deleted", r.Now())
 	return childcluster.IgnoreMoved(status.Patch(ctx, r.Client, sm, &o.owner.Status))
 }

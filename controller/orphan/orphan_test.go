@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -23,7 +23,7 @@ import (
 
 // fixture is a ScheduledMachine whose Machine is gone, and the Node of its host.
 type fixture struct {
-	sm      *v1alpha1.ScheduledMachine
+	sm      *v1beta1.ScheduledMachine
 	cluster *unstructured.Unstructured
 	node    *corev1.Node
 	others  []client.Object
@@ -36,13 +36,13 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 	lastHost := func(id string) func(*fixture) {
 		return func(f *fixture) {
 			f.node.Name, f.node.Labels, f.node.Status.NodeInfo.MachineID = "desk-7", nil, id
-			f.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: "desk-7", MachineID: "id-7"}
+			f.sm.Status.LastHost = &v1beta1.HostIdentity{NodeName: "desk-7", MachineID: "id-7"}
 		}
 	}
-	requestDuring := func(removal v1alpha1.Removal) func(*fixture) {
+	requestDuring := func(removal v1beta1.Removal) func(*fixture) {
 		return func(f *fixture) {
 			f.node.Annotations = map[string]string{reclaim.AnnotationRequested: "true"}
-			f.sm.Spec.KillIfCommands, f.sm.Status.Reclaim = []string{"java"}, &v1alpha1.ReclaimStatus{ID: "x", Removal: removal}
+			f.sm.Spec.KillIfCommands, f.sm.Status.Reclaim = []string{"java"}, &v1beta1.ReclaimStatus{ID: "x", Removal: removal}
 		}
 	}
 	for name, tt := range map[string]struct {
@@ -52,20 +52,20 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 	}{
 		"no Machine": {change: func(*fixture) {}},
 		"held out": {change: func(f *fixture) {
-			f.sm.Status = v1alpha1.ScheduledMachineStatus{Reclaim: &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{MachineGoneAt: new(metav1.NewMicroTime(now))}}}
+			f.sm.Status = v1beta1.ScheduledMachineStatus{Reclaim: &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{MachineGoneAt: new(metav1.NewMicroTime(now))}}}
 		}},
-		"during a removal":              {func(f *fixture) { f.sm.Status.Termination = &v1alpha1.Removal{} }, true, time.Second},
+		"during a removal":              {func(f *fixture) { f.sm.Status.Termination = &v1beta1.Removal{} }, true, time.Second},
 		"host that keeps its host name": {change: lastHost("id-7")},
 		"another host with that name":   {lastHost("id-8"), true, 0},
-		"restored without a status":     {change: func(f *fixture) { f.sm.Status = v1alpha1.ScheduledMachineStatus{} }},
+		"restored without a status":     {change: func(f *fixture) { f.sm.Status = v1beta1.ScheduledMachineStatus{} }},
 		"restored just now": {func(f *fixture) {
-			f.sm.Status, f.sm.CreationTimestamp = v1alpha1.ScheduledMachineStatus{}, metav1.NewTime(now)
+			f.sm.Status, f.sm.CreationTimestamp = v1beta1.ScheduledMachineStatus{}, metav1.NewTime(now)
 		}, true, checkInterval},
-		"its request is being handled":                    {requestDuring(v1alpha1.Removal{NodeUID: "n-1"}), true, time.Second},
-		"its removal has failed to delete it":             {change: requestDuring(v1alpha1.Removal{NodeUID: "n-1", MachineGoneAt: new(metav1.NewMicroTime(now))})},
-		"a request during the removal of an earlier Node": {change: requestDuring(v1alpha1.Removal{NodeUID: "n-0"})},
+		"its request is being handled":                    {requestDuring(v1beta1.Removal{NodeUID: "n-1"}), true, time.Second},
+		"its removal has failed to delete it":             {change: requestDuring(v1beta1.Removal{NodeUID: "n-1", MachineGoneAt: new(metav1.NewMicroTime(now))})},
+		"a request during the removal of an earlier Node": {change: requestDuring(v1beta1.Removal{NodeUID: "n-0"})},
 		"its removal is stuck": {change: func(f *fixture) {
-			requestDuring(v1alpha1.Removal{NodeUID: "n-1"})(f)
+			requestDuring(v1beta1.Removal{NodeUID: "n-1"})(f)
 			f.pause = removalLimit
 		}, retry: time.Second},
 
@@ -80,7 +80,7 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 		}, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := &fixture{sm: &v1alpha1.ScheduledMachine{}, cluster: capi.EmptyCluster(), node: &corev1.Node{}}
+			f := &fixture{sm: &v1beta1.ScheduledMachine{}, cluster: capi.EmptyCluster(), node: &corev1.Node{}}
 			f.sm.Namespace, f.sm.Name, f.sm.Spec.ClusterName, f.sm.Status.LastScheduledTime = "team-a", "ws-1", "child", new(metav1.NewTime(now))
 			f.cluster.SetNamespace("team-a")
 			f.cluster.SetName("child")

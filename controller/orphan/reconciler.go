@@ -32,7 +32,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/emergency"
@@ -110,7 +110,7 @@ func (r *Reconciler) Controller() setup.Controller {
 // connections to its Cluster.
 func (r *Reconciler) connectionsOf(ctx context.Context, machine client.Object) []childcluster.ClusterKey {
 	keys := []childcluster.ClusterKey{{Namespace: machine.GetNamespace(), Name: machine.GetLabels()[capi.ClusterNameLabel]}}
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	if r.Client.Get(ctx, client.ObjectKeyFromObject(machine), sm, client.UnsafeDisableDeepCopy) == nil && sm.Spec.ClusterName == keys[0].Name {
 		return []childcluster.ClusterKey{childcluster.Key(sm)}
 	}

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/status"
@@ -59,7 +59,7 @@ func (r *Reconciler) reportWaiting(ctx context.Context, key childcluster.Cluster
 }
 
 // reportedOn returns the ScheduledMachine on which the request of a Node is reported, or nil.
-func (r *Reconciler) reportedOn(ctx context.Context, key childcluster.ClusterKey, node *childcluster.Node) *v1alpha1.ScheduledMachine {
+func (r *Reconciler) reportedOn(ctx context.Context, key childcluster.ClusterKey, node *childcluster.Node) *v1beta1.ScheduledMachine {
 	if owners, _ := childcluster.OwnersOf(ctx, r.Client, key, node.Name); len(owners) == 1 {
 		return owners[0]
 	}
@@ -67,30 +67,30 @@ func (r *Reconciler) reportedOn(ctx context.Context, key childcluster.ClusterKey
 }
 
 // storeWaiting sets the condition, or removes it if node is "".
-func (r *Reconciler) storeWaiting(ctx context.Context, cached *v1alpha1.ScheduledMachine, node string) error {
-	alreadyRemoved := node == "" && meta.FindStatusCondition(cached.Status.Conditions, v1alpha1.ConditionReclaimWaiting) == nil
+func (r *Reconciler) storeWaiting(ctx context.Context, cached *v1beta1.ScheduledMachine, node string) error {
+	alreadyRemoved := node == "" && meta.FindStatusCondition(cached.Status.Conditions, v1beta1.ConditionReclaimWaiting) == nil
 	if cached.Status.RemovalUnderWay() != nil || alreadyRemoved {
 		return nil
 	}
 	sm := cached.DeepCopy()
 	if node == "" {
-		meta.RemoveStatusCondition(&sm.Status.Conditions, v1alpha1.ConditionReclaimWaiting)
+		meta.RemoveStatusCondition(&sm.Status.Conditions, v1beta1.ConditionReclaimWaiting)
 	} else if !meta.SetStatusCondition(&sm.Status.Conditions, r.waitingCondition(sm, node)) {
 		return nil
 	}
 	if err := status.Patch(ctx, r.Client, sm, &cached.Status); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("storing the condition %s of ScheduledMachine %s: %w", v1alpha1.ConditionReclaimWaiting, sm.Name, err)
+		return fmt.Errorf("storing the condition %s of ScheduledMachine %s: %w", v1beta1.ConditionReclaimWaiting, sm.Name, err)
 	}
 	return nil
 }
 
-func (r *Reconciler) waitingCondition(sm *v1alpha1.ScheduledMachine, node string) metav1.Condition {
+func (r *Reconciler) waitingCondition(sm *v1beta1.ScheduledMachine, node string) metav1.Condition {
 	cause := cmp.Or(emergency.OwnershipFault(sm), "the controller's log has the cause")
 	if r.Suspended {
 		cause = "remove the controller's flag --suspend-eject or its variable FIVESPOT_SUSPEND_EJECT"
 	}
 	return metav1.Condition{
-		Type: v1alpha1.ConditionReclaimWaiting, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonReclaimWaiting, ObservedGeneration: sm.Generation,
+		Type: v1beta1.ConditionReclaimWaiting, Status: metav1.ConditionTrue, Reason: v1beta1.ReasonReclaimWaiting, ObservedGeneration: sm.Generation,
 		Message: fmt.Sprintf("Node %s requested its removal more than %s ago, and its owner still waits: %s", reclaim.CleanReason(node), waitingDelay, cause),
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -40,16 +40,16 @@ func Unread(cause error) Child { return Child{PolicyErr: cause, RouterErr: cause
 
 // DependsOnChild reports whether a machine needs Pod Security in its child cluster. Otherwise Check does
 // not use its Child.
-func DependsOnChild(sm *v1alpha1.ScheduledMachine) bool {
+func DependsOnChild(sm *v1beta1.ScheduledMachine) bool {
 	return isolates(sm) && k0smotron.GetsJoinCheck(sm)
 }
 
-func isolates(sm *v1alpha1.ScheduledMachine) bool {
-	return sm.Spec.HasOwner() && sm.Spec.Isolation() != v1alpha1.HostIsolationNone
+func isolates(sm *v1beta1.ScheduledMachine) bool {
+	return sm.Spec.HasOwner() && sm.Spec.Isolation() != v1beta1.HostIsolationNone
 }
 
 // Check returns why a machine may not join, or nil. A gap that needs a person comes first.
-func Check(sm *v1alpha1.ScheduledMachine, child Child) *Gap {
+func Check(sm *v1beta1.ScheduledMachine, child Child) *Gap {
 	if !DependsOnChild(sm) {
 		return Provider(sm)
 	}
@@ -61,24 +61,24 @@ func Check(sm *v1alpha1.ScheduledMachine, child Child) *Gap {
 }
 
 // Provider returns a gap if the host scripts, which provide the isolation, do not run on the host.
-func Provider(sm *v1alpha1.ScheduledMachine) *Gap {
+func Provider(sm *v1beta1.ScheduledMachine) *Gap {
 	if !isolates(sm) || k0smotron.GetsJoinCheck(sm) {
 		return nil
 	}
 	return &Gap{
-		Reason: v1alpha1.ReasonNoIsolation,
+		Reason: v1beta1.ReasonNoIsolation,
 		Cause:  "a host with a pool, a provisionJob, Windows or another provider cannot be isolated",
 		Remedy: "set spec.hostIsolation to None, and protect the owner yourself",
 	}
 }
 
 // Network returns a gap if the pods' firewall would filter nothing. err is that of reading router.
-func Network(sm *v1alpha1.ScheduledMachine, router k0smotron.Router, err error) *Gap {
+func Network(sm *v1beta1.ScheduledMachine, router k0smotron.Router, err error) *Gap {
 	if !sm.Spec.HasOwner() || !k0smotron.FiltersPods(sm) {
 		return nil
 	}
 	const waysOut = "set spec.hostNetworking to Dedicated, or spec.hostIsolation to Files, which leaves the owner's networks open to pods"
-	const declare = "set the annotation " + v1alpha1.KubeRouterAnnotation + " to ipv4, ipv6 or dual-stack"
+	const declare = "set the annotation " + v1beta1.KubeRouterAnnotation + " to ipv4, ipv6 or dual-stack"
 	switch {
 	case err != nil && !apierrors.IsForbidden(err):
 		return unverified(err) // the DaemonSets overrule the annotation
@@ -86,12 +86,12 @@ func Network(sm *v1alpha1.ScheduledMachine, router k0smotron.Router, err error) 
 		return nil
 	case err != nil:
 		return &Gap{
-			Reason: v1alpha1.ReasonNoIsolation,
+			Reason: v1beta1.ReasonNoIsolation,
 			Cause:  "hostIsolation Full needs kube-router, and the child cluster's kubeconfig may not list DaemonSets",
 			Remedy: "if the cluster runs kube-router, grant that permission or " + declare + "; otherwise " + waysOut,
 		}
 	}
-	gap := &Gap{Reason: v1alpha1.ReasonNoIsolation, Cause: "hostIsolation Full needs kube-router as the child cluster's network plugin", Remedy: waysOut}
+	gap := &Gap{Reason: v1beta1.ReasonNoIsolation, Cause: "hostIsolation Full needs kube-router as the child cluster's network plugin", Remedy: waysOut}
 	if router == k0smotron.RouterNotSeen {
 		gap.Remedy += "; if kube-router runs outside kube-system, " + declare
 	}
@@ -104,7 +104,7 @@ func podSecurity(err error) *Gap {
 		return nil
 	case errors.Is(err, ErrNotEnforced):
 		return &Gap{
-			Reason: v1alpha1.ReasonNoPodSecurity,
+			Reason: v1beta1.ReasonNoPodSecurity,
 			Cause:  "the child cluster lacks Pod Security, because " + err.Error(),
 			Remedy: "first label the namespaces that `kubectl fivespot check` names, for example with " +
 				"`kubectl label namespace NAME pod-security.kubernetes.io/enforce=baseline --kubeconfig CHILD`; " +
@@ -119,7 +119,7 @@ func podSecurity(err error) *Gap {
 // ForbiddenPolicies returns the gap of a kubeconfig that may not read the policies.
 func ForbiddenPolicies() *Gap {
 	return &Gap{
-		Reason: v1alpha1.ReasonPoliciesForbidden,
+		Reason: v1beta1.ReasonPoliciesForbidden,
 		Cause:  "Pod Security cannot be verified, because the child cluster's kubeconfig may not read admission policies",
 		Remedy: "allow it to get validatingadmissionpolicies and validatingadmissionpolicybindings; see SECURITY.md#another-kubeconfig",
 	}

@@ -14,18 +14,18 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/deploy"
 )
 
 // machine returns the smallest ScheduledMachine, with YAML members of its spec and an annotation.
-func machine(t *testing.T, spec, declared string) *v1alpha1.ScheduledMachine {
-	sm := &v1alpha1.ScheduledMachine{}
+func machine(t *testing.T, spec, declared string) *v1beta1.ScheduledMachine {
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, yaml.Unmarshal([]byte(`{bootstrapSpec: {apiVersion: bootstrap.cluster.x-k8s.io/v1beta2, kind: K0sWorkerConfig, spec: {}},
   infrastructureSpec: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachine, spec: {address: a}}}`), &sm.Spec))
 	require.NoError(t, yaml.Unmarshal([]byte("{"+spec+"}"), &sm.Spec))
-	sm.Annotations = map[string]string{v1alpha1.KubeRouterAnnotation: declared}
+	sm.Annotations = map[string]string{v1beta1.KubeRouterAnnotation: declared}
 	return sm
 }
 
@@ -46,37 +46,37 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 		want           string
 	}{
 		"the defaults":                         {"", "", complete, joins},
-		"no Pod Security":                      {"", "", open, v1alpha1.ReasonNoPodSecurity},
-		"no Pod Security with Mounts":          {"hostIsolation: Mounts", "", open, v1alpha1.ReasonNoPodSecurity},
-		"no Pod Security with a dedicated IP":  {"hostNetworking: Dedicated", "", open, v1alpha1.ReasonNoPodSecurity},
+		"no Pod Security":                      {"", "", open, v1beta1.ReasonNoPodSecurity},
+		"no Pod Security with Mounts":          {"hostIsolation: Mounts", "", open, v1beta1.ReasonNoPodSecurity},
+		"no Pod Security with a dedicated IP":  {"hostNetworking: Dedicated", "", open, v1beta1.ReasonNoPodSecurity},
 		"no Pod Security with None":            {"hostIsolation: None", "", open, joins},
-		"normal priority and a list":           {server + "killIfCommands: [idea]", "", open, v1alpha1.ReasonNoPodSecurity},
+		"normal priority and a list":           {server + "killIfCommands: [idea]", "", open, v1beta1.ReasonNoPodSecurity},
 		"a server":                             {server, "", Unread(forbidden), joins},
 		"a server with Full":                   {server + "hostIsolation: Full", "none", Child{PolicyErr: ErrNotEnforced}, joins},
 		"a server in a pool":                   {server + pool, "", calico, joins},
-		"policies may not be read":             {"", "ipv4", Unread(forbidden), v1alpha1.ReasonPoliciesForbidden},
+		"policies may not be read":             {"", "ipv4", Unread(forbidden), v1beta1.ReasonPoliciesForbidden},
 		"policies cannot be read":              {"", "ipv4", Unread(failed), waits},
 		"no answer":                            {"", "", Unread(context.DeadlineExceeded), waits},
-		"another plugin":                       {"", "", calico, v1alpha1.ReasonNoIsolation},
-		"another plugin, and a failed read":    {"", "", Child{PolicyErr: failed}, v1alpha1.ReasonNoIsolation},
-		"no Pod Security, and a failed read":   {"", "", Child{PolicyErr: ErrNotEnforced, RouterErr: failed}, v1alpha1.ReasonNoPodSecurity},
+		"another plugin":                       {"", "", calico, v1beta1.ReasonNoIsolation},
+		"another plugin, and a failed read":    {"", "", Child{PolicyErr: failed}, v1beta1.ReasonNoIsolation},
+		"no Pod Security, and a failed read":   {"", "", Child{PolicyErr: ErrNotEnforced, RouterErr: failed}, v1beta1.ReasonNoPodSecurity},
 		"another plugin with Files":            {"hostIsolation: Files", "", calico, joins},
 		"another plugin with a dedicated IP":   {"hostNetworking: Dedicated", "none", calico, joins},
 		"another plugin in its own namespace":  {ownNamespace, "", calico, joins},
 		"kube-router is declared":              {"", ` "Dual-Stack" `, calico, joins},
-		"none is declared":                     {"", "none", calico, v1alpha1.ReasonNoIsolation},
-		"the declaration is mistyped":          {"", "ip4", calico, v1alpha1.ReasonNoIsolation},
+		"none is declared":                     {"", "none", calico, v1beta1.ReasonNoIsolation},
+		"the declaration is mistyped":          {"", "ip4", calico, v1beta1.ReasonNoIsolation},
 		"none is declared, but it is seen":     {"", "none", complete, joins},
-		"it is declared, but only a firewall":  {"", "ipv4", Child{Router: k0smotron.RouterBesidePlugin}, v1alpha1.ReasonNoIsolation},
-		"DaemonSets may not be read":           {"", "", Child{RouterErr: forbidden}, v1alpha1.ReasonNoIsolation},
+		"it is declared, but only a firewall":  {"", "ipv4", Child{Router: k0smotron.RouterBesidePlugin}, v1beta1.ReasonNoIsolation},
+		"DaemonSets may not be read":           {"", "", Child{RouterErr: forbidden}, v1beta1.ReasonNoIsolation},
 		"they may not be read, but it is said": {"", "ipv4", Child{RouterErr: forbidden}, joins},
 		"DaemonSets cannot be read":            {"", "", Child{RouterErr: failed}, waits},
 		"they cannot be read, but it is said":  {"", "ipv4", Child{RouterErr: failed}, waits},
-		"a pool":                               {pool, "", complete, v1alpha1.ReasonNoIsolation},
-		"a pool with Mounts":                   {"hostIsolation: Mounts, " + pool, "", complete, v1alpha1.ReasonNoIsolation},
+		"a pool":                               {pool, "", complete, v1beta1.ReasonNoIsolation},
+		"a pool with Mounts":                   {"hostIsolation: Mounts, " + pool, "", complete, v1beta1.ReasonNoIsolation},
 		"a pool with None":                     {"hostIsolation: None, " + pool, "", Unread(failed), joins},
-		"a provisionJob":                       {"infrastructureSpec: {spec: {address: a, provisionJob: {}}}", "", complete, v1alpha1.ReasonNoIsolation},
-		"another provider":                     {"infrastructureSpec: {kind: DockerMachine}", "", complete, v1alpha1.ReasonNoIsolation},
+		"a provisionJob":                       {"infrastructureSpec: {spec: {address: a, provisionJob: {}}}", "", complete, v1beta1.ReasonNoIsolation},
+		"another provider":                     {"infrastructureSpec: {kind: DockerMachine}", "", complete, v1beta1.ReasonNoIsolation},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gap := Check(machine(t, tt.spec, tt.declared), tt.child)

@@ -12,14 +12,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // defaultPriority is the CRD's default, for objects that were stored before the field existed.
 const defaultPriority = 50
 
 // PriorityOf returns the priority of a ScheduledMachine for a queue.
-func PriorityOf(sm *v1alpha1.ScheduledMachine) int {
+func PriorityOf(sm *v1beta1.ScheduledMachine) int {
 	if sm.Spec.Priority == nil {
 		return defaultPriority
 	}
@@ -31,7 +31,7 @@ type Queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
 // Enqueue adds a ScheduledMachine to a queue with its priority. If it is queued already, the higher
 // priority counts.
-func Enqueue(queue Queue, sm *v1alpha1.ScheduledMachine) {
+func Enqueue(queue Queue, sm *v1beta1.ScheduledMachine) {
 	EnqueueName(queue, client.ObjectKeyFromObject(sm), PriorityOf(sm))
 }
 
@@ -49,7 +49,7 @@ func EnqueueName(queue Queue, name client.ObjectKey, priority int) {
 // PriorityHandler enqueues each ScheduledMachine that changes with its priority.
 func PriorityHandler() handler.EventHandler {
 	add := func(queue Queue, object client.Object) {
-		if sm, ok := object.(*v1alpha1.ScheduledMachine); ok {
+		if sm, ok := object.(*v1beta1.ScheduledMachine); ok {
 			Enqueue(queue, sm)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
@@ -38,8 +38,8 @@ const (
 	poll        = time.Millisecond
 )
 
-func machine(name string, of *int32) *v1alpha1.ScheduledMachine {
-	sm := &v1alpha1.ScheduledMachine{}
+func machine(name string, of *int32) *v1beta1.ScheduledMachine {
+	sm := &v1beta1.ScheduledMachine{}
 	sm.Name, sm.Spec.Priority = name, of
 	return sm
 }

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Parse parses spec.schedule. The API server refuses most of what is refused here, but it cannot check
 // time zones and cron lines. An error is one sentence with the field's path, the fault and an example.
 // A reference is closed until WithAnswer or WithSessions adds what its provider has.
-func Parse(spec v1alpha1.Schedule) (s Schedule, err error) {
+func Parse(spec v1beta1.Schedule) (s Schedule, err error) {
 	if s.zone, err = ParseZone("spec.schedule.timezone", spec.Timezone); err != nil {
 		return Schedule{}, err
 	}
@@ -43,7 +43,7 @@ func ParseZone(field, name string) (*time.Location, error) {
 }
 
 // parseWindows returns one calendar per window. A cron line or a single pair of days and hours is one.
-func parseWindows(spec v1alpha1.Schedule) ([]calendar, error) {
+func parseWindows(spec v1beta1.Schedule) ([]calendar, error) {
 	if err := checkForm(spec); err != nil || spec.IsReference() || spec.IsEmpty() {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func parseWindows(spec v1alpha1.Schedule) ([]calendar, error) {
 		return []calendar{line}, err
 	}
 	if len(spec.Windows) == 0 {
-		pair, err := parseWindow("spec.schedule", v1alpha1.Window{DaysOfWeek: spec.DaysOfWeek, HoursOfDay: spec.HoursOfDay})
+		pair, err := parseWindow("spec.schedule", v1beta1.Window{DaysOfWeek: spec.DaysOfWeek, HoursOfDay: spec.HoursOfDay})
 		return []calendar{pair}, err
 	}
 	windows := make([]calendar, len(spec.Windows))
@@ -66,7 +66,7 @@ func parseWindows(spec v1alpha1.Schedule) ([]calendar, error) {
 }
 
 // checkForm refuses a schedule in more than one form.
-func checkForm(spec v1alpha1.Schedule) error {
+func checkForm(spec v1beta1.Schedule) error {
 	pair := len(spec.DaysOfWeek) > 0 || len(spec.HoursOfDay) > 0
 	switch {
 	case len(spec.Windows) > 0 && pair, len(spec.Windows) > 0 && spec.Cron != "":
@@ -79,7 +79,7 @@ func checkForm(spec v1alpha1.Schedule) error {
 	return nil
 }
 
-func parseWindow(field string, window v1alpha1.Window) (calendar, error) {
+func parseWindow(field string, window v1beta1.Window) (calendar, error) {
 	if len(window.DaysOfWeek) == 0 || len(window.HoursOfDay) == 0 {
 		return calendar{}, fmt.Errorf("%s: give daysOfWeek and hoursOfDay, "+
 			"for example daysOfWeek: [mon-fri], hoursOfDay: ['9-17']", field)

@@ -6,11 +6,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestParse_AcceptsExistingSchedules(t *testing.T) {
-	for name, spec := range map[string]v1alpha1.Schedule{
+	for name, spec := range map[string]v1beta1.Schedule{
 		"no zone is UTC":            {DaysOfWeek: []string{"mon-fri"}, HoursOfDay: []string{"9-17"}},
 		"lists within an entry":     {DaysOfWeek: []string{"mon-wed,fri-sun"}, HoursOfDay: []string{"0-8,18-23"}, Timezone: "UTC"},
 		"entries of a list":         {DaysOfWeek: []string{"mon", "wed", "fri"}, HoursOfDay: []string{"9", "09-17"}},
@@ -30,35 +30,35 @@ func TestParse_AcceptsExistingSchedules(t *testing.T) {
 
 func TestParse_NamesFieldAndExampleInErrors(t *testing.T) {
 	days, hours := []string{"mon-fri"}, []string{"9-17"}
-	second := func(days, hours string) v1alpha1.Schedule {
+	second := func(days, hours string) v1beta1.Schedule {
 		spec := nightsAndWeekends("UTC")
-		spec.Windows[1] = v1alpha1.Window{DaysOfWeek: []string{days}, HoursOfDay: []string{hours}}
+		spec.Windows[1] = v1beta1.Window{DaysOfWeek: []string{days}, HoursOfDay: []string{hours}}
 		return spec
 	}
-	twoForms := func(spec v1alpha1.Schedule) v1alpha1.Schedule {
+	twoForms := func(spec v1beta1.Schedule) v1beta1.Schedule {
 		spec.Windows = nightsAndWeekends("UTC").Windows
 		return spec
 	}
 	const noDate = " is not a valid date or date range; for example 2026-12-24 or 2026-12-24/2027-01-02"
 	for name, tt := range map[string]struct {
-		spec    v1alpha1.Schedule
+		spec    v1beta1.Schedule
 		message string
 	}{
-		"days alone":           {v1alpha1.Schedule{DaysOfWeek: days}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
-		"hours alone":          {v1alpha1.Schedule{HoursOfDay: hours}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
-		"both forms":           {v1alpha1.Schedule{HoursOfDay: hours, Cron: "* * * * *"}, "spec.schedule: cron cannot be combined with daysOfWeek or hoursOfDay; keep one form, for example"},
-		"unknown day":          {v1alpha1.Schedule{DaysOfWeek: []string{"mon", "tue,funday"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[1]: "funday" is not a day or a range of days; days are mon,`},
-		"long day name":        {v1alpha1.Schedule{DaysOfWeek: []string{"monday"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[0]: "monday" is not a day`},
-		"open range":           {v1alpha1.Schedule{DaysOfWeek: []string{"mon-"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[0]: "mon-" is not a day`},
-		"empty entry":          {v1alpha1.Schedule{DaysOfWeek: []string{""}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[0]: "" is not a day`},
-		"hour 24":              {v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"9-24"}}, `spec.schedule.hoursOfDay[0]: "9-24" is not an hour or a range of hours; hours are 0 to 23, ranges for example 9-17 or 22-6`},
-		"signed hour":          {v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"+9"}}, `spec.schedule.hoursOfDay[0]: "+9" is not an hour`},
-		"range of three":       {v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"1-2-3"}}, `spec.schedule.hoursOfDay[0]: "1-2-3" is not an hour`},
-		"minutes":              {v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"9:30"}}, `spec.schedule.hoursOfDay[0]: "9:30" is not an hour`},
-		"trailing comma":       {v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"9,"}}, `spec.schedule.hoursOfDay[0]: "" is not an hour`},
+		"days alone":           {v1beta1.Schedule{DaysOfWeek: days}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
+		"hours alone":          {v1beta1.Schedule{HoursOfDay: hours}, "spec.schedule: give daysOfWeek and hoursOfDay, for example"},
+		"both forms":           {v1beta1.Schedule{HoursOfDay: hours, Cron: "* * * * *"}, "spec.schedule: cron cannot be combined with daysOfWeek or hoursOfDay; keep one form, for example"},
+		"unknown day":          {v1beta1.Schedule{DaysOfWeek: []string{"mon", "tue,funday"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[1]: "funday" is not a day or a range of days; days are mon,`},
+		"long day name":        {v1beta1.Schedule{DaysOfWeek: []string{"monday"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[0]: "monday" is not a day`},
+		"open range":           {v1beta1.Schedule{DaysOfWeek: []string{"mon-"}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[0]: "mon-" is not a day`},
+		"empty entry":          {v1beta1.Schedule{DaysOfWeek: []string{""}, HoursOfDay: hours}, `spec.schedule.daysOfWeek[0]: "" is not a day`},
+		"hour 24":              {v1beta1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"9-24"}}, `spec.schedule.hoursOfDay[0]: "9-24" is not an hour or a range of hours; hours are 0 to 23, ranges for example 9-17 or 22-6`},
+		"signed hour":          {v1beta1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"+9"}}, `spec.schedule.hoursOfDay[0]: "+9" is not an hour`},
+		"range of three":       {v1beta1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"1-2-3"}}, `spec.schedule.hoursOfDay[0]: "1-2-3" is not an hour`},
+		"minutes":              {v1beta1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"9:30"}}, `spec.schedule.hoursOfDay[0]: "9:30" is not an hour`},
+		"trailing comma":       {v1beta1.Schedule{DaysOfWeek: days, HoursOfDay: []string{"9,"}}, `spec.schedule.hoursOfDay[0]: "" is not an hour`},
 		"day of a window":      {second("funday", "0-23"), `spec.schedule.windows[1].daysOfWeek[0]: "funday" is not a day`},
 		"hour of a window":     {second("sat", "24"), `spec.schedule.windows[1].hoursOfDay[0]: "24" is not an hour`},
-		"window without hours": {v1alpha1.Schedule{Windows: []v1alpha1.Window{{DaysOfWeek: days}}}, "spec.schedule.windows[0]: give daysOfWeek and hoursOfDay, for example"},
+		"window without hours": {v1beta1.Schedule{Windows: []v1beta1.Window{{DaysOfWeek: days}}}, "spec.schedule.windows[0]: give daysOfWeek and hoursOfDay, for example"},
 		"windows and a pair":   {twoForms(window("UTC", "mon", "9")), "spec.schedule: windows cannot be combined with cron, daysOfWeek or hoursOfDay; move"},
 		"windows and cron":     {twoForms(crontab("UTC", "* * * * *")), "spec.schedule: windows cannot be combined with cron, daysOfWeek or hoursOfDay; move"},
 		"30 February":          {nightsAndWeekends("UTC", "2026-06-01", "2026-02-30"), `spec.schedule.except[1]: "2026-02-30"` + noDate},
@@ -67,23 +67,23 @@ func TestParse_NamesFieldAndExampleInErrors(t *testing.T) {
 		"three dates":          {nightsAndWeekends("UTC", "2026-12-24/2026-12-25/2026-12-26"), noDate},
 		"a time of day":        {nightsAndWeekends("UTC", "2026-12-24T12:00:00Z"), noDate},
 		"no date":              {nightsAndWeekends("UTC", ""), noDate},
-		"seconds in cron":      {v1alpha1.Schedule{Cron: "0 * * * * *"}, `spec.schedule.cron: "0 * * * * *": expected exactly 5 fields, found 6`},
-		"four fields":          {v1alpha1.Schedule{Cron: "* * * *"}, "expected exactly 5 fields, found 4"},
-		"cron minute 60":       {v1alpha1.Schedule{Cron: "60 * * * *"}, `spec.schedule.cron: "60 * * * *": the minute "60" is not a list of numbers and ranges from 0 to 59, with steps from /1; give minute, hour,`},
-		"cron step 0":          {v1alpha1.Schedule{Cron: "*/0 * * * *"}, "with steps from /1"},
-		"cron day 8":           {v1alpha1.Schedule{Cron: "* * * * 8"}, `the day of week "8" is not`},
-		"cron empty list":      {v1alpha1.Schedule{Cron: ", * * * *"}, `"," is not a list of numbers and ranges`},
-		"cron empty element":   {v1alpha1.Schedule{Cron: "* 9,,17 * * *"}, `"9,,17" is not a list of numbers and ranges`},
-		"cron star in a range": {v1alpha1.Schedule{Cron: "* *-5 * * *"}, `"*-5" is not a list of numbers and ranges`},
-		"descriptor":           {v1alpha1.Schedule{Cron: "@hourly"}, "descriptors and time zones are not supported; set the zone in spec.schedule.timezone"},
-		"interval":             {v1alpha1.Schedule{Cron: " @every 1h"}, "descriptors and time zones are not supported"},
-		"zone in cron":         {v1alpha1.Schedule{Cron: "CRON_TZ=UTC * * * * *"}, "descriptors and time zones are not supported"},
-		"short zone in cron":   {v1alpha1.Schedule{Cron: "TZ=UTC"}, "descriptors and time zones are not supported"},
-		"unknown zone":         {v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: hours, Timezone: "Mars/Base"}, `spec.schedule.timezone: "Mars/Base" is not an IANA time zone; give its name, for example Europe/Berlin or UTC`},
-		"the host's zone":      {v1alpha1.Schedule{Cron: "* * * * *", Timezone: "Local"}, `spec.schedule.timezone: "Local" is not an IANA`},
-		"the host's zone file": {v1alpha1.Schedule{Cron: "* * * * *", Timezone: "localtime"}, `spec.schedule.timezone: "localtime" is not an IANA`},
-		"leap second zone":     {v1alpha1.Schedule{Cron: "* * * * *", Timezone: "right/UTC"}, `spec.schedule.timezone: "right/UTC" is not an IANA`},
-		"path for a zone":      {v1alpha1.Schedule{Cron: "* * * * *", Timezone: "../../etc/passwd"}, "is not an IANA"},
+		"seconds in cron":      {v1beta1.Schedule{Cron: "0 * * * * *"}, `spec.schedule.cron: "0 * * * * *": expected exactly 5 fields, found 6`},
+		"four fields":          {v1beta1.Schedule{Cron: "* * * *"}, "expected exactly 5 fields, found 4"},
+		"cron minute 60":       {v1beta1.Schedule{Cron: "60 * * * *"}, `spec.schedule.cron: "60 * * * *": the minute "60" is not a list of numbers and ranges from 0 to 59, with steps from /1; give minute, hour,`},
+		"cron step 0":          {v1beta1.Schedule{Cron: "*/0 * * * *"}, "with steps from /1"},
+		"cron day 8":           {v1beta1.Schedule{Cron: "* * * * 8"}, `the day of week "8" is not`},
+		"cron empty list":      {v1beta1.Schedule{Cron: ", * * * *"}, `"," is not a list of numbers and ranges`},
+		"cron empty element":   {v1beta1.Schedule{Cron: "* 9,,17 * * *"}, `"9,,17" is not a list of numbers and ranges`},
+		"cron star in a range": {v1beta1.Schedule{Cron: "* *-5 * * *"}, `"*-5" is not a list of numbers and ranges`},
+		"descriptor":           {v1beta1.Schedule{Cron: "@hourly"}, "descriptors and time zones are not supported; set the zone in spec.schedule.timezone"},
+		"interval":             {v1beta1.Schedule{Cron: " @every 1h"}, "descriptors and time zones are not supported"},
+		"zone in cron":         {v1beta1.Schedule{Cron: "CRON_TZ=UTC * * * * *"}, "descriptors and time zones are not supported"},
+		"short zone in cron":   {v1beta1.Schedule{Cron: "TZ=UTC"}, "descriptors and time zones are not supported"},
+		"unknown zone":         {v1beta1.Schedule{DaysOfWeek: days, HoursOfDay: hours, Timezone: "Mars/Base"}, `spec.schedule.timezone: "Mars/Base" is not an IANA time zone; give its name, for example Europe/Berlin or UTC`},
+		"the host's zone":      {v1beta1.Schedule{Cron: "* * * * *", Timezone: "Local"}, `spec.schedule.timezone: "Local" is not an IANA`},
+		"the host's zone file": {v1beta1.Schedule{Cron: "* * * * *", Timezone: "localtime"}, `spec.schedule.timezone: "localtime" is not an IANA`},
+		"leap second zone":     {v1beta1.Schedule{Cron: "* * * * *", Timezone: "right/UTC"}, `spec.schedule.timezone: "right/UTC" is not an IANA`},
+		"path for a zone":      {v1beta1.Schedule{Cron: "* * * * *", Timezone: "../../etc/passwd"}, "is not an IANA"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Parse(tt.spec)
@@ -100,9 +100,9 @@ func FuzzParse(f *testing.F) {
 	f.Add("", "", "30 2 29 2 *", "America/Sao_Paulo", "2104-02-29", int64(4107542399))
 	f.Add("", "", "*/7 1-5/2 1,31 feb-nov ?", "Pacific/Apia", "0001-01-01/9999-12-31", int64(0))
 	f.Fuzz(func(t *testing.T, days, hours, cron, zone, except string, unix int64) {
-		spec := v1alpha1.Schedule{Cron: cron, Timezone: zone, Except: []string{except}}
+		spec := v1beta1.Schedule{Cron: cron, Timezone: zone, Except: []string{except}}
 		if cron == "" {
-			spec.Windows = []v1alpha1.Window{nightsAndWeekends(zone).Windows[0], {DaysOfWeek: []string{days}, HoursOfDay: []string{hours}}}
+			spec.Windows = []v1beta1.Window{nightsAndWeekends(zone).Windows[0], {DaysOfWeek: []string{days}, HoursOfDay: []string{hours}}}
 		}
 		s, err := Parse(spec)
 		if err != nil {

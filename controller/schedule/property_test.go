@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // TestSchedule_AgreesWithBruteForce compares every edge within two years with a list that is
@@ -25,7 +25,7 @@ func TestSchedule_AgreesWithBruteForce(t *testing.T) {
 	}
 	for seed := range rounds {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
-		draw := []func(*rand.Rand) (v1alpha1.Schedule, covers){drawWindow, drawWindows, drawHourlyCron, drawCron}[seed/len(zones)%4]
+		draw := []func(*rand.Rand) (v1beta1.Schedule, covers){drawWindow, drawWindows, drawHourlyCron, drawCron}[seed/len(zones)%4]
 		spec, covered := drawExcept(random, draw)
 		spec.Timezone = zones[seed%len(zones)]
 		t.Run(fmt.Sprintf("%d in %s", seed, spec.Timezone), func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestSchedule_AgreesWithBruteForce(t *testing.T) {
 	}
 }
 
-func requireSameEdges(t *testing.T, spec v1alpha1.Schedule, covered covers) {
+func requireSameEdges(t *testing.T, spec v1beta1.Schedule, covered covers) {
 	t.Helper()
 	s := parsed(t, spec)
 	step := time.Minute
@@ -78,7 +78,7 @@ func bruteForce(zone *time.Location, step time.Duration, covered covers) []time.
 // covers reports whether a schedule covers a local time.
 type covers func(local time.Time) bool
 
-func drawWindow(random *rand.Rand) (v1alpha1.Schedule, covers) {
+func drawWindow(random *rand.Rand) (v1beta1.Schedule, covers) {
 	days, inDays := drawList(random, 0, 6, true, func(n int) string { return strings.ToLower(time.Weekday(n).String()[:3]) })
 	hours, inHours := drawList(random, 0, 23, true, strconv.Itoa)
 	return window("", days, hours), func(local time.Time) bool {
@@ -86,20 +86,20 @@ func drawWindow(random *rand.Rand) (v1alpha1.Schedule, covers) {
 	}
 }
 
-func drawWindows(random *rand.Rand) (v1alpha1.Schedule, covers) {
+func drawWindows(random *rand.Rand) (v1beta1.Schedule, covers) {
 	first, inFirst := drawWindow(random)
 	second, inSecond := drawWindow(random)
-	windows := []v1alpha1.Window{
+	windows := []v1beta1.Window{
 		{DaysOfWeek: first.DaysOfWeek, HoursOfDay: first.HoursOfDay},
 		{DaysOfWeek: second.DaysOfWeek, HoursOfDay: second.HoursOfDay},
 	}
-	return v1alpha1.Schedule{Windows: windows}, func(local time.Time) bool {
+	return v1beta1.Schedule{Windows: windows}, func(local time.Time) bool {
 		return inFirst(local) || inSecond(local)
 	}
 }
 
 // drawExcept adds ten ranges of up to three excepted dates to the schedule of draw.
-func drawExcept(random *rand.Rand, draw func(*rand.Rand) (v1alpha1.Schedule, covers)) (v1alpha1.Schedule, covers) {
+func drawExcept(random *rand.Rand, draw func(*rand.Rand) (v1beta1.Schedule, covers)) (v1beta1.Schedule, covers) {
 	spec, covered := draw(random)
 	excepted := map[[2]int]bool{} // year and day of the year
 	for range 10 {
@@ -114,7 +114,7 @@ func drawExcept(random *rand.Rand, draw func(*rand.Rand) (v1alpha1.Schedule, cov
 }
 
 // drawHourlyCron returns a crontab line that covers whole hours, like windows.
-func drawHourlyCron(random *rand.Rand) (v1alpha1.Schedule, covers) {
+func drawHourlyCron(random *rand.Rand) (v1beta1.Schedule, covers) {
 	hours, inHours := drawList(random, 0, 23, false, strconv.Itoa)
 	weekdays, inWeekdays := drawList(random, 0, 6, false, strconv.Itoa)
 	return crontab("", fmt.Sprintf("* %s * * %s", hours, weekdays)), func(local time.Time) bool {
@@ -122,7 +122,7 @@ func drawHourlyCron(random *rand.Rand) (v1alpha1.Schedule, covers) {
 	}
 }
 
-func drawCron(random *rand.Rand) (v1alpha1.Schedule, covers) {
+func drawCron(random *rand.Rand) (v1beta1.Schedule, covers) {
 	minutes, inMinutes := drawList(random, 0, 59, true, strconv.Itoa)
 	hours, inHours := drawList(random, 0, 23, true, strconv.Itoa)
 	dates, inDates := drawList(random, 1, 28, false, strconv.Itoa)

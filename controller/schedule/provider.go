@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // WithAnswer returns the schedule of a reference whose provider reports active, and the opposite
@@ -26,12 +26,12 @@ func (s Schedule) WithAnswer(active bool, change time.Time) Schedule {
 type Sessions struct {
 	Timezone string `json:"timezone"`
 
-	v1alpha1.Window `json:",inline"`
-	Enabled         *bool `json:"enabled"`
+	v1beta1.Window `json:",inline"`
+	Enabled        *bool `json:"enabled"`
 
-	Sessions    []v1alpha1.Window `json:"sessions"`
-	Holidays    []string          `json:"holidays"`
-	EarlyCloses []EarlyClose      `json:"earlyCloses"`
+	Sessions    []v1beta1.Window `json:"sessions"`
+	Holidays    []string         `json:"holidays"`
+	EarlyCloses []EarlyClose     `json:"earlyCloses"`
 }
 
 // EarlyClose is a date on which the sessions end after CloseHour, from 0 to 23.
@@ -77,7 +77,7 @@ func (s Schedule) WithSessions(spec Sessions) (_ Schedule, err error) {
 	return s, nil
 }
 
-func (s *Schedule) addSession(field string, session v1alpha1.Window) error {
+func (s *Schedule) addSession(field string, session v1beta1.Window) error {
 	if len(session.DaysOfWeek) == 0 || len(session.HoursOfDay) == 0 {
 		return nil
 	}

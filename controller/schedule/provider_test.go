@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // openings returns the periods in which s is open from Monday, 1 June 2026, until Friday, as days
@@ -42,7 +42,7 @@ func TestWithSessions_FollowsTheProvidersSpec(t *testing.T) {
 		{"", "sessions: [{daysOfWeek: [mon-tue], hoursOfDay: ['0-23']}], earlyCloses: [{date: '2026-06-01', closeHour: 0}]", "Mon00-Mon01 Tue00-Wed00"},
 		{"openUntil: '2026-06-03T02:00:00Z', except: ['2026-06-02T00:00:00Z']", days, "Mon00-Tue00 Wed00-Wed02 Wed09-Wed17"},
 	} {
-		s, err := parsed(t, fromYAML[v1alpha1.Schedule](t, "name: a, "+tt.own)).WithSessions(fromYAML[Sessions](t, tt.provider))
+		s, err := parsed(t, fromYAML[v1beta1.Schedule](t, "name: a, "+tt.own)).WithSessions(fromYAML[Sessions](t, tt.provider))
 		require.NoError(t, err)
 		require.Equal(t, tt.want, openings(s), tt.provider)
 	}
@@ -57,7 +57,7 @@ func TestWithSessions_FollowsTheProvidersSpec(t *testing.T) {
 }
 
 func TestWithAnswer_KeepsExcept(t *testing.T) {
-	s := parsed(t, v1alpha1.Schedule{Name: "a", Except: []string{"2026-06-03"}})
+	s := parsed(t, v1beta1.Schedule{Name: "a", Except: []string{"2026-06-03"}})
 	change := instant(t, "2026-06-02T05:00:00Z")
 	require.Equal(t, "Mon00-Wed00 Thu00-", openings(s.WithAnswer(true, time.Time{})))
 	require.Equal(t, "Mon00-Tue05", openings(s.WithAnswer(true, change)))

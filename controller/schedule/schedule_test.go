@@ -7,31 +7,31 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
-func window(zone, days, hours string) v1alpha1.Schedule {
-	return v1alpha1.Schedule{Timezone: zone, DaysOfWeek: []string{days}, HoursOfDay: []string{hours}}
+func window(zone, days, hours string) v1beta1.Schedule {
+	return v1beta1.Schedule{Timezone: zone, DaysOfWeek: []string{days}, HoursOfDay: []string{hours}}
 }
 
-func crontab(zone, line string) v1alpha1.Schedule {
-	return v1alpha1.Schedule{Timezone: zone, Cron: line}
+func crontab(zone, line string) v1beta1.Schedule {
+	return v1beta1.Schedule{Timezone: zone, Cron: line}
 }
 
 // nightsAndWeekends returns the schedule of a workstation that is used during office hours.
-func nightsAndWeekends(zone string, except ...string) v1alpha1.Schedule {
-	return v1alpha1.Schedule{Timezone: zone, Except: except, Windows: []v1alpha1.Window{
+func nightsAndWeekends(zone string, except ...string) v1beta1.Schedule {
+	return v1beta1.Schedule{Timezone: zone, Except: except, Windows: []v1beta1.Window{
 		{DaysOfWeek: []string{"mon-fri"}, HoursOfDay: []string{"19-6"}},
 		{DaysOfWeek: []string{"sat-sun"}, HoursOfDay: []string{"0-23"}},
 	}}
 }
 
-func excepted(spec v1alpha1.Schedule, dates ...string) v1alpha1.Schedule {
+func excepted(spec v1beta1.Schedule, dates ...string) v1beta1.Schedule {
 	spec.Except = dates
 	return spec
 }
 
-func parsed(t testing.TB, spec v1alpha1.Schedule) Schedule {
+func parsed(t testing.TB, spec v1beta1.Schedule) Schedule {
 	t.Helper()
 	s, err := Parse(spec)
 	require.NoError(t, err)
@@ -68,7 +68,7 @@ func requireEdges(t *testing.T, s Schedule, at time.Time) {
 // 2026-06-01 is a Monday.
 func TestSchedule_Active(t *testing.T) {
 	for name, tt := range map[string]struct {
-		spec    v1alpha1.Schedule
+		spec    v1beta1.Schedule
 		yes, no []string
 	}{
 		"business hours include their last hour": {
@@ -179,7 +179,7 @@ func TestSchedule_IgnoresEnabled(t *testing.T) {
 func TestSchedule_NextStartAndNextEnd(t *testing.T) {
 	business := window("UTC", "mon-fri", "9-17")
 	for name, tt := range map[string]struct {
-		spec             v1alpha1.Schedule
+		spec             v1beta1.Schedule
 		from, start, end string
 	}{
 		"before the window":                         {business, "2026-06-01T08:59:59Z", "2026-06-01T09:00:00Z", "2026-06-01T18:00:00Z"},
@@ -258,7 +258,7 @@ func TestSchedule_IgnoresTheZoneOfTheInstant(t *testing.T) {
 
 func BenchmarkNextStart(b *testing.B) {
 	from := instant(b, "2026-06-05T18:00:00Z")
-	for name, spec := range map[string]v1alpha1.Schedule{
+	for name, spec := range map[string]v1beta1.Schedule{
 		"business hours": window("Europe/Berlin", "mon-fri", "9-17"),
 		"leap day":       crontab("Europe/Berlin", "30 2 29 2 *"),
 		"always":         window("Europe/Berlin", "mon-sun", "0-23"),

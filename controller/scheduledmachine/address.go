@@ -11,7 +11,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -31,7 +31,7 @@ func loginAddress(infrastructure *unstructured.Unstructured) string {
 // awaitAddress waits while another ScheduledMachine uses the host, and sets the condition
 // AddressInUse. Cluster API maps no Node if two have the same providerID.
 func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string) (wait, error) {
-	var all v1alpha1.ScheduledMachineList
+	var all v1beta1.ScheduledMachineList
 	if err := r.Client.List(ctx, &all, client.UnsafeDisableDeepCopy); err != nil {
 		return wait{}, fmt.Errorf("listing ScheduledMachines: %w", err)
 	}
@@ -48,7 +48,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 			return wait{}, err
 		case uses && other.Namespace == s.sm.Namespace:
 			users = append(users, "ScheduledMachine "+other.Name)
-			handsOver = handsOver || other.Status.Reclaim.Holds() || other.Status.Phase == v1alpha1.PhaseShuttingDown
+			handsOver = handsOver || other.Status.Reclaim.Holds() || other.Status.Phase == v1beta1.PhaseShuttingDown
 		case uses:
 			users = append(users, "another ScheduledMachine") // its name is not this tenant's to know
 		}
@@ -61,8 +61,8 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 	if err != nil || message == "" {
 		return wait{}, err
 	}
-	s.confirm(v1alpha1.ConditionAddressInUse, v1alpha1.ReasonAddressInUse, message)
-	return wait{reason: v1alpha1.ReasonAddressInUse, message: message, explained: handsOver, until: s.after(addressCheckInterval)}, nil
+	s.confirm(v1beta1.ConditionAddressInUse, v1beta1.ReasonAddressInUse, message)
+	return wait{reason: v1beta1.ReasonAddressInUse, message: message, explained: handsOver, until: s.after(addressCheckInterval)}, nil
 }
 
 // describeFormerUser returns the message about a Machine of the Cluster that has joined at the address
@@ -71,7 +71,7 @@ func (r *Reconciler) awaitAddress(ctx context.Context, s *scope, address string)
 func (r *Reconciler) describeFormerUser(ctx context.Context, s *scope, address string) (string, error) {
 	machines, err := capi.ListMachines(ctx, r.Client, s.sm.Namespace)
 	for i := range machines {
-		recorded, _, _ := unstructured.NestedString(machines[i].Object, "metadata", "annotations", v1alpha1.AddressAnnotation)
+		recorded, _, _ := unstructured.NestedString(machines[i].Object, "metadata", "annotations", v1beta1.AddressAnnotation)
 		if recorded != address || machines[i].GetLabels()[capi.ClusterNameLabel] != s.sm.Spec.ClusterName {
 			continue
 		}
@@ -87,7 +87,7 @@ func (r *Reconciler) describeFormerUser(ctx context.Context, s *scope, address s
 // its owner after a reclaim. In another namespace, a Machine that cannot log in counts only for
 // joinLimit, and one that was set up at another address or by a Job does not count: a tenant must
 // not block a host by naming its address.
-func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.ScheduledMachine, address string) (bool, error) {
+func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1beta1.ScheduledMachine, address string) (bool, error) {
 	sameTenant := other.Namespace == s.sm.Namespace
 	if sameTenant && other.Status.Reclaim.Holds() {
 		return true, nil
@@ -103,7 +103,7 @@ func (r *Reconciler) usesHost(ctx context.Context, s *scope, other *v1alpha1.Sch
 	if host, port, _ := k0smotron.SSHAddress(object); sameTenant {
 		return hostprobe.CanonicalAddress(host, port) == address, nil
 	}
-	first, recorded := machine.GetAnnotations()[v1alpha1.AddressAnnotation]
+	first, recorded := machine.GetAnnotations()[v1beta1.AddressAnnotation]
 	provisioned, _ := capi.InfrastructureReady(machine)
 	mayJoin := k0smotron.FailureMessage(object, s.now) == "" && s.now.Sub(machine.GetCreationTimestamp().Time) < joinLimit
 	createdForIt := !recorded || first == address

@@ -10,7 +10,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
 )
@@ -38,7 +38,7 @@ func (r *Reconciler) adopt(ctx context.Context, s *scope) (wait, error) {
 // returns nil if one of the first two does not exist or was not created together with the Machine.
 func (r *Reconciler) restoredObjects(ctx context.Context, s *scope, machine *unstructured.Unstructured) ([]*unstructured.Unstructured, error) {
 	var objects []*unstructured.Unstructured
-	for _, find := range []func(*v1alpha1.ScheduledMachine, *unstructured.Unstructured) (*unstructured.Unstructured, error){capi.BootstrapOf, capi.InfrastructureOf} {
+	for _, find := range []func(*v1beta1.ScheduledMachine, *unstructured.Unstructured) (*unstructured.Unstructured, error){capi.BootstrapOf, capi.InfrastructureOf} {
 		wanted, err := find(s.sm, machine)
 		if err != nil {
 			return nil, nil //nolint:nilerr // no object matches an invalid template

@@ -10,17 +10,17 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
 // restore replaces the ScheduledMachine by a copy with another UID and without status, like a
 // restored backup.
-func (d *fixture) restore(changes ...func(*v1alpha1.ScheduledMachine)) {
+func (d *fixture) restore(changes ...func(*v1beta1.ScheduledMachine)) {
 	d.t.Helper()
 	sm := d.stored()
-	sm.ObjectMeta = metav1.ObjectMeta{Namespace: sm.Namespace, Name: sm.Name, UID: "sm-2", Annotations: sm.Annotations, Finalizers: []string{v1alpha1.Finalizer}}
-	sm.Status = v1alpha1.ScheduledMachineStatus{}
+	sm.ObjectMeta = metav1.ObjectMeta{Namespace: sm.Namespace, Name: sm.Name, UID: "sm-2", Annotations: sm.Annotations, Finalizers: []string{v1beta1.Finalizer}}
+	sm.Status = v1beta1.ScheduledMachineStatus{}
 	for _, change := range changes {
 		change(sm)
 	}
@@ -38,12 +38,12 @@ func TestAdopt_RestoredMachine(t *testing.T) {
 	machine := d.machine()
 	require.Equal(t, uid, machine.GetUID())
 	require.True(t, capi.OwnedBy(machine, d.stored()))
-	require.Equal(t, "sm-1", machine.GetAnnotations()[v1alpha1.AdoptedAnnotation])
+	require.Equal(t, "sm-1", machine.GetAnnotations()[v1beta1.AdoptedAnnotation])
 	require.Len(t, machine.GetOwnerReferences(), 1)
-	require.Equal(t, v1alpha1.PhaseActive, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhaseActive, d.stored().Status.Phase)
 	adopted := 0
 	for _, event := range recorded(d.recorder) {
-		if strings.Contains(event, v1alpha1.ReasonMachineAdopted) {
+		if strings.Contains(event, v1beta1.ReasonMachineAdopted) {
 			adopted++
 		}
 	}
@@ -61,24 +61,24 @@ func TestAdopt_AfterTemplateChanged(t *testing.T) {
 	d := newFixture(t)
 	d.reconcile()
 	d.join()
-	d.restore(func(sm *v1alpha1.ScheduledMachine) {
+	d.restore(func(sm *v1beta1.ScheduledMachine) {
 		sm.Spec.InfrastructureSpec.Spec = runtime.RawExtension{Raw: []byte(`{"address":"10.0.0.1","port":23}`)}
 	})
 	d.reconcileUntilStable()
 	require.True(t, capi.OwnedBy(d.machine(), d.stored()))
-	require.Equal(t, v1alpha1.PhaseActive, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhaseActive, d.stored().Status.Phase)
 }
 
 func TestAdopt_IgnoresOtherMachines(t *testing.T) {
-	unchanged := func(*v1alpha1.ScheduledMachine) {}
+	unchanged := func(*v1beta1.ScheduledMachine) {}
 	for name, tt := range map[string]struct {
-		change func(*v1alpha1.ScheduledMachine)
+		change func(*v1beta1.ScheduledMachine)
 		mark   func(*fixture)
 		want   string
 	}{
 		"with an infrastructure object of another ScheduledMachine": {change: unchanged, mark: func(d *fixture) {
 			remote := d.remoteMachine()
-			remote.SetAnnotations(map[string]string{v1alpha1.OwnerUIDAnnotation: "sm-9"})
+			remote.SetAnnotations(map[string]string{v1beta1.OwnerUIDAnnotation: "sm-9"})
 			require.NoError(t, d.management.Update(t.Context(), remote))
 		}, want: "To replace it: kubectl -n team-a delete machine ws-1"},
 		"without the owner annotation": {change: unchanged, mark: func(d *fixture) {
@@ -101,7 +101,7 @@ func TestAdopt_IgnoresOtherMachines(t *testing.T) {
 			}
 			d.restore(tt.change)
 			d.reconcileUntilStable()
-			require.Equal(t, v1alpha1.PhaseError, d.stored().Status.Phase)
+			require.Equal(t, v1beta1.PhaseError, d.stored().Status.Phase)
 			require.Contains(t, d.stored().Status.Message, tt.want)
 			require.False(t, capi.OwnedBy(d.machine(), d.stored()))
 		})
@@ -122,7 +122,7 @@ func TestHold_SurvivesRestore(t *testing.T) {
 	d.now = monday.Add(25 * time.Hour)
 	d.reconcileUntilStable()
 	require.NotNil(t, d.machine())
-	require.NotContains(t, d.stored().Annotations, v1alpha1.HoldAnnotation)
+	require.NotContains(t, d.stored().Annotations, v1beta1.HoldAnnotation)
 	d.restore()
 	d.reconcile()
 	require.Nil(t, d.stored().Status.Reclaim, "the hold was over before the backup")
@@ -132,7 +132,7 @@ func TestReconcile_KeepsMachineAfterMove(t *testing.T) {
 	d := newFixture(t)
 	d.reconcile()
 	d.join()
-	d.restore(func(sm *v1alpha1.ScheduledMachine) {
+	d.restore(func(sm *v1beta1.ScheduledMachine) {
 		sm.Annotations = map[string]string{capi.DeleteForMoveAnnotation: ""}
 	})
 	require.NoError(t, d.management.Delete(t.Context(), d.stored()))

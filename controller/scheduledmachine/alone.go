@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
 	"5spot.finos.org/node-reclaim/controller/setup"
@@ -43,7 +43,7 @@ type alone struct {
 }
 
 type standIn struct {
-	sm      *v1alpha1.ScheduledMachine
+	sm      *v1beta1.ScheduledMachine
 	machine types.UID
 	// reason and reportedAt are those of the last event.
 	reason     string
@@ -63,7 +63,7 @@ func (r *Reconciler) AloneController() setup.Controller {
 		Reconciler: r.Metrics.Reconciler("alone", a),
 		Watches: []setup.Watch{
 			{Object: capi.EmptyMachine(), Handler: &handler.EnqueueRequestForObject{}},
-			{Object: &v1alpha1.ScheduledMachine{}, Handler: &handler.EnqueueRequestForObject{}},
+			{Object: &v1beta1.ScheduledMachine{}, Handler: &handler.EnqueueRequestForObject{}},
 		},
 		Options: controller.Options{
 			MaxConcurrentReconciles: workers,
@@ -115,22 +115,22 @@ func (a *alone) standInFor(ctx context.Context, name types.NamespacedName) (*sta
 }
 
 // deletedOwner returns a ScheduledMachine that owns the Machine, and has just been deleted.
-func (r *Reconciler) deletedOwner(machine *unstructured.Unstructured) (*v1alpha1.ScheduledMachine, error) {
+func (r *Reconciler) deletedOwner(machine *unstructured.Unstructured) (*v1beta1.ScheduledMachine, error) {
 	infrastructure, err := r.Client.RESTMapper().RESTMapping(capi.InfrastructureKind(machine))
 	if err != nil {
 		return nil, fmt.Errorf("finding the infrastructure kind of Machine %s: %w", machine.GetName(), err)
 	}
 	apiVersion, kind := infrastructure.GroupVersionKind.ToAPIVersionAndKind()
 	clusterName, _, _ := unstructured.NestedString(machine.Object, "spec", "clusterName")
-	return &v1alpha1.ScheduledMachine{
+	return &v1beta1.ScheduledMachine{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: machine.GetNamespace(), Name: machine.GetName(), DeletionTimestamp: &metav1.Time{Time: r.Now()},
-			UID: types.UID(machine.GetAnnotations()[v1alpha1.OwnerUIDAnnotation]),
+			UID: types.UID(machine.GetAnnotations()[v1beta1.OwnerUIDAnnotation]),
 		},
-		Spec: v1alpha1.ScheduledMachineSpec{
+		Spec: v1beta1.ScheduledMachineSpec{
 			ClusterName: clusterName, GracefulShutdownTimeout: "0s",
-			BootstrapSpec:      v1alpha1.ObjectTemplate{Kind: capi.BootstrapKind(machine).Kind},
-			InfrastructureSpec: v1alpha1.ObjectTemplate{APIVersion: apiVersion, Kind: kind, Spec: runtime.RawExtension{Raw: []byte("{}")}},
+			BootstrapSpec:      v1beta1.ObjectTemplate{Kind: capi.BootstrapKind(machine).Kind},
+			InfrastructureSpec: v1beta1.ObjectTemplate{APIVersion: apiVersion, Kind: kind, Spec: runtime.RawExtension{Raw: []byte("{}")}},
 		},
 	}, nil
 }
@@ -147,7 +147,7 @@ func (r *Reconciler) awaitRestore(ctx context.Context, s *scope) (_ wait, err er
 	if err != nil || due || s.state() == deleting {
 		return wait{}, err
 	}
-	return wait{reason: v1alpha1.ReasonScheduledMachineGone, until: end, message: fmt.Sprintf(
+	return wait{reason: v1beta1.ReasonScheduledMachineGone, until: end, message: fmt.Sprintf(
 		"Machine %s has no ScheduledMachine. It is drained and deleted from %s on, if its Cluster exists and is not paused. "+
 			"To keep it, create the ScheduledMachine again", s.sm.Name, clock(end))}, nil
 }
@@ -177,7 +177,7 @@ type withStandIns struct {
 func (w withStandIns) Get(ctx context.Context, name client.ObjectKey, object client.Object, options ...client.GetOption) error {
 	err := w.Reader.Get(ctx, name, object, options...)
 	in, known := w.standIns.Load(name)
-	if sm, scheduled := object.(*v1alpha1.ScheduledMachine); scheduled && known && apierrors.IsNotFound(err) {
+	if sm, scheduled := object.(*v1beta1.ScheduledMachine); scheduled && known && apierrors.IsNotFound(err) {
 		in.(*standIn).sm.DeepCopyInto(sm)
 		return nil
 	}

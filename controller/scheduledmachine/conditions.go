@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -68,65 +68,65 @@ func (s *scope) keep(kind string) verdict {
 func (s *scope) isConfirmed(kind string) bool { return slices.Contains(s.confirmed, kind) }
 
 func (s *scope) setConditions(current row, message string) {
-	for _, kind := range []string{v1alpha1.ConditionAwaitingNode, v1alpha1.ConditionSharedOutage, v1alpha1.ConditionAddressInUse, v1alpha1.ConditionNotBroughtOver} {
+	for _, kind := range []string{v1beta1.ConditionAwaitingNode, v1beta1.ConditionSharedOutage, v1beta1.ConditionAddressInUse, v1beta1.ConditionNotBroughtOver} {
 		if !s.isConfirmed(kind) {
 			meta.RemoveStatusCondition(&s.sm.Status.Conditions, kind)
 		}
 	}
 	shutsDown := slices.Contains([]state{leaving, deleting, rejoining}, s.state())
-	s.setWhileTrue(v1alpha1.ConditionShuttingDown, shutsDown && s.waiting.reason != "", s.waiting.reason, s.waiting.message)
+	s.setWhileTrue(v1beta1.ConditionShuttingDown, shutsDown && s.waiting.reason != "", s.waiting.reason, s.waiting.message)
 	s.setHostAway()
 	s.setHostUnfit()
 	if !s.deleted() { // schedule and taints are no longer evaluated
 		s.setSpecConditions()
-		s.set(v1alpha1.ConditionNodeTainted, s.nodeTainted())
+		s.set(v1beta1.ConditionNodeTainted, s.nodeTainted())
 		s.setTaintConflict()
 	}
-	s.set(v1alpha1.ConditionMachineReady, s.machineReady())
-	s.setWhileTrue(v1alpha1.ConditionStalled, s.fault != nil, s.faultReason(), message)
-	s.set(v1alpha1.ConditionReady, s.unlessHostNotClean(s.ready(current, message)))
+	s.set(v1beta1.ConditionMachineReady, s.machineReady())
+	s.setWhileTrue(v1beta1.ConditionStalled, s.fault != nil, s.faultReason(), message)
+	s.set(v1beta1.ConditionReady, s.unlessHostNotClean(s.ready(current, message)))
 	s.setAwaitingProgress()
 }
 
 func (s *scope) setReachable(err error) {
 	if err != nil {
-		s.set(v1alpha1.ConditionChildClusterReachable, no(v1alpha1.ReasonNotConnected, reclaim.CleanReason(err.Error())))
+		s.set(v1beta1.ConditionChildClusterReachable, no(v1beta1.ReasonNotConnected, reclaim.CleanReason(err.Error())))
 		return
 	}
-	s.set(v1alpha1.ConditionChildClusterReachable, yes(v1alpha1.ReasonConnected, ""))
+	s.set(v1beta1.ConditionChildClusterReachable, yes(v1beta1.ReasonConnected, ""))
 }
 
 // machineReady returns the condition MachineReady. The reason is the first step on the way to a
 // Ready Node that is not complete; the message is Cluster API's where it has one.
 func (s *scope) machineReady() verdict {
 	if s.machine == nil {
-		return no(v1alpha1.ReasonNoMachine, "There is no Machine")
+		return no(v1beta1.ReasonNoMachine, "There is no Machine")
 	}
 	if s.machine.GetDeletionTimestamp() != nil {
-		return no(v1alpha1.ReasonMachineDeleting, cmp.Or(s.waiting.message, capi.AwaitingMachine))
+		return no(v1beta1.ReasonMachineDeleting, cmp.Or(s.waiting.message, capi.AwaitingMachine))
 	}
-	if s.waiting.reason == v1alpha1.ReasonHostRefuses {
+	if s.waiting.reason == v1beta1.ReasonHostRefuses {
 		return no(s.waiting.reason, s.waiting.message)
 	}
 	if ready, why := capi.BootstrapReady(s.machine); !ready {
-		return no(v1alpha1.ReasonWaitingForBootstrap, cmp.Or(why, "Waiting for the bootstrap provider to create the bootstrap data"))
+		return no(v1beta1.ReasonWaitingForBootstrap, cmp.Or(why, "Waiting for the bootstrap provider to create the bootstrap data"))
 	}
 	if ready, why := capi.InfrastructureReady(s.machine); !ready {
-		return no(v1alpha1.ReasonWaitingForInfrastructure, cmp.Or(explainFailure(s), why, "Waiting for the infrastructure provider to set up the host"))
+		return no(v1beta1.ReasonWaitingForInfrastructure, cmp.Or(explainFailure(s), why, "Waiting for the infrastructure provider to set up the host"))
 	}
-	switch reachable := s.condition(v1alpha1.ConditionChildClusterReachable); {
+	switch reachable := s.condition(v1beta1.ConditionChildClusterReachable); {
 	case s.identity.Mismatch != "":
-		return no(v1alpha1.ReasonNodeIdentityMismatch, s.identity.Mismatch)
+		return no(v1beta1.ReasonNodeIdentityMismatch, s.identity.Mismatch)
 	case reachable.status == metav1.ConditionFalse:
-		return unknown(v1alpha1.ReasonNotConnected, reachable.message)
+		return unknown(v1beta1.ReasonNotConnected, reachable.message)
 	case s.nodeGone:
-		return no(v1alpha1.ReasonNodeGone, "The Node had registered, and no longer exists in the child cluster")
+		return no(v1beta1.ReasonNodeGone, "The Node had registered, and no longer exists in the child cluster")
 	case s.node == nil:
-		return no(v1alpha1.ReasonWaitingForNode, "Waiting for the Node to join its cluster. If that lasts, on the host: sudo journalctl -u k0sworker")
+		return no(v1beta1.ReasonWaitingForNode, "Waiting for the Node to join its cluster. If that lasts, on the host: sudo journalctl -u k0sworker")
 	case !s.node.Ready:
-		return no(v1alpha1.ReasonNodeNotReady, notReadyMessage(s))
+		return no(v1beta1.ReasonNodeNotReady, notReadyMessage(s))
 	}
-	return yes(v1alpha1.ReasonNodeReady, "")
+	return yes(v1beta1.ReasonNodeReady, "")
 }
 
 // explainFailure returns the likely cause of a join that has failed although the host answers, or "".
@@ -153,24 +153,24 @@ func notReadyMessage(s *scope) string {
 }
 
 func (s *scope) nodeTainted() verdict {
-	reachable := s.condition(v1alpha1.ConditionChildClusterReachable)
+	reachable := s.condition(v1beta1.ConditionChildClusterReachable)
 	switch {
 	case len(s.sm.Spec.NodeTaints) == 0 && len(s.sm.Status.AppliedNodeTaints) == 0:
-		return yes(v1alpha1.ReasonNoTaints, "spec.nodeTaints is empty")
+		return yes(v1beta1.ReasonNoTaints, "spec.nodeTaints is empty")
 	case s.machine == nil, s.node == nil && reachable.status == metav1.ConditionTrue:
-		return no(v1alpha1.ReasonNoNode, "There is no Node to apply the taints to")
+		return no(v1beta1.ReasonNoNode, "There is no Node to apply the taints to")
 	case s.node == nil:
-		return unknown(v1alpha1.ReasonNotConnected, reachable.message)
+		return unknown(v1beta1.ReasonNotConnected, reachable.message)
 	case s.taintErr != nil:
-		return no(v1alpha1.ReasonApplyingTaints, childcluster.Explain(s.taintErr).Error())
+		return no(v1beta1.ReasonApplyingTaints, childcluster.Explain(s.taintErr).Error())
 	case s.taints.Change && s.paused():
-		return no(v1alpha1.ReasonPaused, s.pausedMessage("its taints are not changed"))
+		return no(v1beta1.ReasonPaused, s.pausedMessage("its taints are not changed"))
 	case s.taints.Change:
-		return no(v1alpha1.ReasonApplyingTaints, "The taints are applied when the Node is Ready")
+		return no(v1beta1.ReasonApplyingTaints, "The taints are applied when the Node is Ready")
 	case len(s.taints.Conflicts) > 0:
-		return no(v1alpha1.ReasonTaintOwnershipConflict, describeConflicts(s.taints.Conflicts))
+		return no(v1beta1.ReasonTaintOwnershipConflict, describeConflicts(s.taints.Conflicts))
 	}
-	return yes(v1alpha1.ReasonTaintsApplied, "")
+	return yes(v1beta1.ReasonTaintsApplied, "")
 }
 
 // setTaintConflict sets or removes the condition TaintOwnershipConflict. The condition is kept
@@ -179,7 +179,7 @@ func (s *scope) setTaintConflict() {
 	if s.node == nil && s.machine != nil && !s.nodeGone {
 		return
 	}
-	s.setWhileTrue(v1alpha1.ConditionTaintOwnershipConflict, len(s.taints.Conflicts) > 0, v1alpha1.ReasonValueDiffers,
+	s.setWhileTrue(v1beta1.ConditionTaintOwnershipConflict, len(s.taints.Conflicts) > 0, v1beta1.ReasonValueDiffers,
 		describeConflicts(s.taints.Conflicts)+". It is not overwritten: correct spec.nodeTaints, or remove the taint from the Node")
 }
 

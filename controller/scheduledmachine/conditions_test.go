@@ -18,7 +18,7 @@ import (
 	kstatus "sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -28,7 +28,7 @@ var noon = time.Date(2026, 4, 20, 12, 0, 0, 0, time.UTC)
 // inSchedule returns a ScheduledMachine whose schedule is open until 18:00 and whose child cluster
 // is reachable.
 func inSchedule() *scope {
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	sm.Name, sm.Generation = "ws-1", 3
 	sm.Status.InSchedule = true
 	sm.Status.NextCleanup = ptr.To(metav1.NewTime(noon.Add(6 * time.Hour)))
@@ -56,7 +56,7 @@ func (s *scope) withNode(t *testing.T, ready corev1.ConditionStatus, message str
 	t.Helper()
 	s.withMachine(t, provisioned)
 	s.node = childcluster.NodeOf(nodeWith(ready, message))
-	s.sm.Status.NodeRef = &v1alpha1.NodeReference{Name: "ws-1", UID: "n"}
+	s.sm.Status.NodeRef = &v1beta1.NodeReference{Name: "ws-1", UID: "n"}
 	return s
 }
 
@@ -77,75 +77,75 @@ func (s *scope) show() {
 }
 
 func TestConditions(t *testing.T) {
-	conflict := taintPlan{Conflicts: []taintConflict{{Wanted: v1alpha1.NodeTaint{Key: "a", Value: "1", Effect: "NoSchedule"}, There: "x"}}}
+	conflict := taintPlan{Conflicts: []taintConflict{{Wanted: v1beta1.NodeTaint{Key: "a", Value: "1", Effect: "NoSchedule"}, There: "x"}}}
 	wantsTaint := func(s *scope) {
-		s.sm.Spec.NodeTaints = []v1alpha1.NodeTaint{{Key: "a", Value: "1", Effect: "NoSchedule"}}
+		s.sm.Spec.NodeTaints = []v1beta1.NodeTaint{{Key: "a", Value: "1", Effect: "NoSchedule"}}
 	}
-	held := &v1alpha1.ReclaimStatus{ID: "x", Removal: v1alpha1.Removal{MachineGoneAt: &metav1.MicroTime{Time: noon}}}
+	held := &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{MachineGoneAt: &metav1.MicroTime{Time: noon}}}
 	for _, tt := range []struct {
 		name  string
 		scope *scope
-		phase v1alpha1.Phase
+		phase v1beta1.Phase
 		// conditions are the status and reason of the conditions to check.
 		conditions map[string]string
 		says       string
 		kstatus    kstatus.Status
 	}{
-		{"no Machine yet", inSchedule(), v1alpha1.PhasePending,
+		{"no Machine yet", inSchedule(), v1beta1.PhasePending,
 			map[string]string{"Ready": "False Pending", "MachineReady": "False NoMachine", "Scheduled": "True InSchedule", "NodeTainted": "True NoTaints"},
 			"Creating the Machine", kstatus.InProgressStatus},
 		{"bootstrap not ready", inSchedule().withMachine(t, "{conditions: [{type: BootstrapConfigReady, status: 'False', message: no join token}]}"),
-			v1alpha1.PhasePending, map[string]string{"Ready": "False WaitingForBootstrap", "MachineReady": "False WaitingForBootstrap"},
+			v1beta1.PhasePending, map[string]string{"Ready": "False WaitingForBootstrap", "MachineReady": "False WaitingForBootstrap"},
 			"no join token", kstatus.InProgressStatus},
 		{"host not set up", inSchedule().withMachine(t, "{initialization: {bootstrapDataSecretCreated: true}, conditions: [{type: InfrastructureReady, status: 'False', message: no route to host}]}"),
-			v1alpha1.PhasePending, map[string]string{"Ready": "False WaitingForInfrastructure"}, "no route to host", kstatus.InProgressStatus},
+			v1beta1.PhasePending, map[string]string{"Ready": "False WaitingForInfrastructure"}, "no route to host", kstatus.InProgressStatus},
 		{"host not set up, no message", inSchedule().withMachine(t, "{initialization: {bootstrapDataSecretCreated: true}}"),
-			v1alpha1.PhasePending, map[string]string{"Ready": "False WaitingForInfrastructure"}, "Waiting for the infrastructure provider to set up the host", kstatus.InProgressStatus},
+			v1beta1.PhasePending, map[string]string{"Ready": "False WaitingForInfrastructure"}, "Waiting for the infrastructure provider to set up the host", kstatus.InProgressStatus},
 		{"no Node yet", inSchedule().withMachine(t, provisioned),
-			v1alpha1.PhasePending, map[string]string{"Ready": "False WaitingForNode"}, "Waiting for the Node to join its cluster", kstatus.InProgressStatus},
+			v1beta1.PhasePending, map[string]string{"Ready": "False WaitingForNode"}, "Waiting for the Node to join its cluster", kstatus.InProgressStatus},
 		{"Node of the Machine gone", inSchedule().withMachine(t, provisioned).with(func(s *scope) { s.nodeGone = true }),
-			v1alpha1.PhasePending, map[string]string{"Ready": "False NodeGone"}, "no longer exists in the child cluster", kstatus.InProgressStatus},
+			v1beta1.PhasePending, map[string]string{"Ready": "False NodeGone"}, "no longer exists in the child cluster", kstatus.InProgressStatus},
 		{"Node not Ready", inSchedule().withNode(t, corev1.ConditionUnknown, "Kubelet stopped posting node status."),
-			v1alpha1.PhasePending, map[string]string{"Ready": "False NodeNotReady", "MachineReady": "False NodeNotReady"},
+			v1beta1.PhasePending, map[string]string{"Ready": "False NodeNotReady", "MachineReady": "False NodeNotReady"},
 			"Kubelet stopped posting node status.", kstatus.InProgressStatus},
 		{"Node Ready", inSchedule().withNode(t, corev1.ConditionTrue, ""),
-			v1alpha1.PhaseActive, map[string]string{"Ready": "True NodeReady", "MachineReady": "True NodeReady"}, "", kstatus.CurrentStatus},
+			v1beta1.PhaseActive, map[string]string{"Ready": "True NodeReady", "MachineReady": "True NodeReady"}, "", kstatus.CurrentStatus},
 		{"Machine being deleted", inSchedule().withNode(t, corev1.ConditionTrue, "").with(func(s *scope) {
 			s.machine.SetDeletionTimestamp(&metav1.Time{Time: noon})
-		}), v1alpha1.PhasePending, map[string]string{"Ready": "False MachineDeleting"}, "to be deleted", kstatus.InProgressStatus},
+		}), v1beta1.PhasePending, map[string]string{"Ready": "False MachineDeleting"}, "to be deleted", kstatus.InProgressStatus},
 		{"child cluster unreachable", inSchedule().withMachine(t, provisioned).with(wantsTaint).with(func(s *scope) {
 			s.setReachable(errors.New("connection refused"))
-			s.before.Status.Phase = v1alpha1.PhaseActive
-			s.sm.Status.NodeRef = &v1alpha1.NodeReference{Name: "ws-1"}
-		}), v1alpha1.PhaseActive, map[string]string{
+			s.before.Status.Phase = v1beta1.PhaseActive
+			s.sm.Status.NodeRef = &v1beta1.NodeReference{Name: "ws-1"}
+		}), v1beta1.PhaseActive, map[string]string{
 			"Ready": "Unknown NotConnected", "MachineReady": "Unknown NotConnected", "NodeTainted": "Unknown NotConnected", "ChildClusterReachable": "False NotConnected",
 		}, "connection refused", kstatus.InProgressStatus},
 		{"taints not applied", inSchedule().withNode(t, corev1.ConditionTrue, "").with(wantsTaint).with(func(s *scope) { s.taints.Change = true }),
-			v1alpha1.PhaseActive, map[string]string{"Ready": "False ApplyingTaints", "MachineReady": "True NodeReady"}, "when the Node is Ready", kstatus.InProgressStatus},
+			v1beta1.PhaseActive, map[string]string{"Ready": "False ApplyingTaints", "MachineReady": "True NodeReady"}, "when the Node is Ready", kstatus.InProgressStatus},
 		{"taints applied", inSchedule().withNode(t, corev1.ConditionTrue, "").with(wantsTaint),
-			v1alpha1.PhaseActive, map[string]string{"Ready": "True NodeReady", "NodeTainted": "True TaintsApplied"}, "", kstatus.CurrentStatus},
+			v1beta1.PhaseActive, map[string]string{"Ready": "True NodeReady", "NodeTainted": "True TaintsApplied"}, "", kstatus.CurrentStatus},
 		{"taint refused", inSchedule().withNode(t, corev1.ConditionTrue, "").with(wantsTaint).with(func(s *scope) {
 			s.taintErr = apierrors.NewForbidden(schema.GroupResource{Resource: "nodes"}, "ws-1", errors.New("no"))
 		}),
-			v1alpha1.PhaseActive, map[string]string{"Ready": "False ApplyingTaints"}, "rejected the request: Forbidden", kstatus.InProgressStatus},
+			v1beta1.PhaseActive, map[string]string{"Ready": "False ApplyingTaints"}, "rejected the request: Forbidden", kstatus.InProgressStatus},
 		{"taint of another client", inSchedule().withNode(t, corev1.ConditionTrue, "").with(wantsTaint).with(func(s *scope) { s.taints = conflict }),
-			v1alpha1.PhaseActive, map[string]string{
+			v1beta1.PhaseActive, map[string]string{
 				"Ready": "False TaintOwnershipConflict", "NodeTainted": "False TaintOwnershipConflict", "TaintOwnershipConflict": "True ValueDiffers",
 			}, `a:NoSchedule is "x" on the Node and "1" in spec.nodeTaints`, kstatus.InProgressStatus},
 		{"out of schedule", inSchedule().with(func(s *scope) {
 			s.sm.Status.InSchedule, s.sm.Status.NextActivation = false, ptr.To(metav1.NewTime(noon.Add(time.Hour)))
-		}), v1alpha1.PhaseInactive, map[string]string{"Ready": "True OutOfSchedule", "Scheduled": "False OutOfSchedule"}, "Out of schedule until 2026-04-20T13:00:00Z", kstatus.CurrentStatus},
+		}), v1beta1.PhaseInactive, map[string]string{"Ready": "True OutOfSchedule", "Scheduled": "False OutOfSchedule"}, "Out of schedule until 2026-04-20T13:00:00Z", kstatus.CurrentStatus},
 		{"schedule open, but disabled", inSchedule().with(func(s *scope) { s.sm.Spec.Schedule.Enabled = ptr.To(false) }),
-			v1alpha1.PhaseDisabled, map[string]string{"Ready": "True ScheduleDisabled", "Scheduled": "False ScheduleDisabled"}, "spec.schedule.enabled is false", kstatus.CurrentStatus},
+			v1beta1.PhaseDisabled, map[string]string{"Ready": "True ScheduleDisabled", "Scheduled": "False ScheduleDisabled"}, "spec.schedule.enabled is false", kstatus.CurrentStatus},
 		{"held out after a reclaim", inSchedule().with(func(s *scope) { s.sm.Status.Reclaim = held }),
-			v1alpha1.PhaseDisabled, map[string]string{"Ready": "True EmergencyReclaim", "Scheduled": "True InSchedule"}, "Reclaimed by its owner", kstatus.CurrentStatus},
+			v1beta1.PhaseDisabled, map[string]string{"Ready": "True EmergencyReclaim", "Scheduled": "True InSchedule"}, "Reclaimed by its owner", kstatus.CurrentStatus},
 		{"kill switch", inSchedule().with(func(s *scope) { s.sm.Spec.KillSwitch = true }),
-			v1alpha1.PhaseTerminated, map[string]string{"Ready": "True KillSwitch"}, "spec.killSwitch is true", kstatus.CurrentStatus},
+			v1beta1.PhaseTerminated, map[string]string{"Ready": "True KillSwitch"}, "spec.killSwitch is true", kstatus.CurrentStatus},
 		{"end of the schedule", inSchedule().withNode(t, corev1.ConditionTrue, "").with(func(s *scope) { s.sm.Status.InSchedule = false }),
-			v1alpha1.PhaseShuttingDown, map[string]string{"Ready": "False ShuttingDown"}, "", kstatus.InProgressStatus},
+			v1beta1.PhaseShuttingDown, map[string]string{"Ready": "False ShuttingDown"}, "", kstatus.InProgressStatus},
 		{"a zone that does not exist", inSchedule().withNode(t, corev1.ConditionTrue, "").with(func(s *scope) {
-			s.fault = errors.Join(&Fault{Reason: v1alpha1.ReasonInvalidSchedule, Message: "spec.schedule.timezone: no zone Mars/Phobos"})
-		}), v1alpha1.PhaseError, map[string]string{
+			s.fault = errors.Join(&Fault{Reason: v1beta1.ReasonInvalidSchedule, Message: "spec.schedule.timezone: no zone Mars/Phobos"})
+		}), v1beta1.PhaseError, map[string]string{
 			"Ready": "False InvalidSchedule", "Scheduled": "Unknown InvalidSchedule", "Stalled": "True InvalidSchedule", "MachineReady": "True NodeReady",
 		}, "no zone Mars/Phobos", kstatus.FailedStatus},
 	} {
@@ -172,7 +172,7 @@ func TestConditions(t *testing.T) {
 	}
 }
 
-func kstatusOf(t *testing.T, sm *v1alpha1.ScheduledMachine) kstatus.Status {
+func kstatusOf(t *testing.T, sm *v1beta1.ScheduledMachine) kstatus.Status {
 	t.Helper()
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(sm)
 	require.NoError(t, err)
@@ -184,14 +184,14 @@ func kstatusOf(t *testing.T, sm *v1alpha1.ScheduledMachine) kstatus.Status {
 func TestConditions_RemovedWhenNoLongerTrue(t *testing.T) {
 	s := inSchedule().withNode(t, corev1.ConditionTrue, "")
 	s.taints.Conflicts = []taintConflict{{}}
-	s.fault = &Fault{Reason: v1alpha1.ReasonInvalidSpec}
+	s.fault = &Fault{Reason: v1beta1.ReasonInvalidSpec}
 	s.show()
-	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTaintOwnershipConflict))
-	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionStalled))
+	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionTaintOwnershipConflict))
+	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionStalled))
 	s.fault, s.taints = nil, taintPlan{}
 	s.show()
-	require.Nil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTaintOwnershipConflict))
-	require.Nil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionStalled))
+	require.Nil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionTaintOwnershipConflict))
+	require.Nil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionStalled))
 }
 
 func TestTaintConflict_KeptWhileNodeIsUnreadable(t *testing.T) {
@@ -201,7 +201,7 @@ func TestTaintConflict_KeptWhileNodeIsUnreadable(t *testing.T) {
 	s.node, s.taints = nil, taintPlan{}
 	s.setReachable(errors.New("connection refused"))
 	s.show()
-	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionTaintOwnershipConflict))
+	require.NotNil(t, meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionTaintOwnershipConflict))
 }
 
 func TestNodeMatters_IgnoresHeartbeats(t *testing.T) {

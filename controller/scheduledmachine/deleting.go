@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/internal/times"
@@ -34,7 +34,7 @@ func (r *Reconciler) awaitDeletion(ctx context.Context, s *scope) (wait, error) 
 	if s.reached(until) {
 		until = s.after(stuckCheckInterval)
 	}
-	if holdup.Reason == v1alpha1.ReasonInfrastructureStuck && s.node != nil && !s.node.Deleted && !s.paused() {
+	if holdup.Reason == v1beta1.ReasonInfrastructureStuck && s.node != nil && !s.node.Deleted && !s.paused() {
 		if err := r.deleteStuckNode(ctx, s); err != nil { // the holdup is still reported
 			ctrl.LoggerFrom(ctx).Error(err, "Deleting the Node of a stuck Machine failed", "node", s.node.Name)
 		}
@@ -85,7 +85,7 @@ func (r *Reconciler) finalize(ctx context.Context, s *scope) (wait, error) {
 		return wait{}, err
 	}
 	updated := s.sm.DeepCopy()
-	if !controllerutil.RemoveFinalizer(updated, v1alpha1.Finalizer) {
+	if !controllerutil.RemoveFinalizer(updated, v1beta1.Finalizer) {
 		return wait{}, nil
 	}
 	s.finished = true

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -39,7 +39,7 @@ func deleted(t *testing.T, later time.Duration) (*scope, *unstructured.Unstructu
 	at := metav1.NewTime(dusk)
 	s.machine.SetDeletionTimestamp(&at)
 	require.NoError(t, unstructured.SetNestedField(s.machine.Object, "ws-1", "spec", "bootstrap", "dataSecretName"))
-	s.sm.Spec.InfrastructureSpec = v1alpha1.ObjectTemplate{
+	s.sm.Spec.InfrastructureSpec = v1beta1.ObjectTemplate{
 		APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine", Spec: runtime.RawExtension{Raw: []byte(`{}`)},
 	}
 	infrastructure, err := capi.Infrastructure(s.sm)
@@ -72,39 +72,39 @@ func TestAwaitDeletion_ReportsCause(t *testing.T) {
 		wake         time.Duration
 	}{
 		"Cluster gone": {0, func(s *scope, _ *unstructured.Unstructured) { s.cluster = nil },
-			v1alpha1.ReasonClusterGone, `kubectl -n team-a patch machine ws-1 --type=merge -p '{"metadata":{"finalizers":null}}'`, true, 2 * time.Minute},
+			v1beta1.ReasonClusterGone, `kubectl -n team-a patch machine ws-1 --type=merge -p '{"metadata":{"finalizers":null}}'`, true, 2 * time.Minute},
 		"Cluster paused": {0, func(s *scope, _ *unstructured.Unstructured) {
 			require.NoError(t, unstructured.SetNestedField(s.cluster.Object, true, "spec", "paused"))
-		}, v1alpha1.ReasonPaused, "Cluster child is paused, so Cluster API does not delete its Machines and the host is not cleaned. To resume, set the Cluster's spec.paused", true, 2 * time.Minute},
+		}, v1beta1.ReasonPaused, "Cluster child is paused, so Cluster API does not delete its Machines and the host is not cleaned. To resume, set the Cluster's spec.paused", true, 2 * time.Minute},
 		"Machine paused": {0, func(s *scope, _ *unstructured.Unstructured) { annotated(s.machine, "cluster.x-k8s.io/paused") },
-			v1alpha1.ReasonPaused, "Machine ws-1 is paused", true, 2 * time.Minute},
+			v1beta1.ReasonPaused, "Machine ws-1 is paused", true, 2 * time.Minute},
 		"hook": {0, func(s *scope, _ *unstructured.Unstructured) {
 			annotated(s.machine, "pre-drain.delete.hook.machine.cluster.x-k8s.io/backup")
-		}, v1alpha1.ReasonDeletionHook, "blocked by the annotation pre-drain.delete.hook.machine.cluster.x-k8s.io/backup. The client that set it removes it", true, 2 * time.Minute},
+		}, v1beta1.ReasonDeletionHook, "blocked by the annotation pre-drain.delete.hook.machine.cluster.x-k8s.io/backup. The client that set it removes it", true, 2 * time.Minute},
 		"deletion just started": {time.Minute, func(*scope, *unstructured.Unstructured) {},
-			v1alpha1.ReasonMachineDeleting, "Waiting for the Machine to be deleted", false, time.Minute},
+			v1beta1.ReasonMachineDeleting, "Waiting for the Machine to be deleted", false, time.Minute},
 		"message of Cluster API": {time.Minute, func(s *scope, _ *unstructured.Unstructured) {
 			condition := map[string]any{"type": "Deleting", "message": "waiting for it\n"}
 			require.NoError(t, unstructured.SetNestedSlice(s.machine.Object, []any{condition}, "status", "conditions"))
-		}, v1alpha1.ReasonMachineDeleting, "Waiting for the Machine to be deleted: waiting for it?", false, time.Minute},
+		}, v1beta1.ReasonMachineDeleting, "Waiting for the Machine to be deleted: waiting for it?", false, time.Minute},
 		"provider": {2 * time.Minute, func(*scope, *unstructured.Unstructured) {},
-			v1alpha1.ReasonInfrastructureStuck, `RemoteMachine ws-1 still has the finalizer remotemachine.k0smotron.io/finalizer: the provider has not cleaned the host. ` +
+			v1beta1.ReasonInfrastructureStuck, `RemoteMachine ws-1 still has the finalizer remotemachine.k0smotron.io/finalizer: the provider has not cleaned the host. ` +
 				`Check the conditions of that object and the provider's log. To abandon the host without cleaning it: kubectl -n team-a patch remotemachine ws-1 --type=merge`, true, 30 * time.Second},
 		"provider without bootstrap data": {time.Minute, early,
-			v1alpha1.ReasonMachineDeleting, "deleted before its bootstrap data existed, so RemoteMachine ws-1 may remain; from 18:02:00Z on", false, time.Minute},
+			v1beta1.ReasonMachineDeleting, "deleted before its bootstrap data existed, so RemoteMachine ws-1 may remain; from 18:02:00Z on", false, time.Minute},
 		"provider without bootstrap data, after the limit": {2 * time.Minute, early,
-			v1alpha1.ReasonInfrastructureStuck, "the provider never removes the finalizer. To abandon the host without cleaning it: kubectl -n team-a patch remotemachine ws-1", true,
+			v1beta1.ReasonInfrastructureStuck, "the provider never removes the finalizer. To abandon the host without cleaning it: kubectl -n team-a patch remotemachine ws-1", true,
 			30 * time.Second},
 		"provider, object with a name of the Rust version": {2 * time.Minute, func(s *scope, u *unstructured.Unstructured) {
 			u.SetName("ws-1-infra")
 			u.SetAnnotations(nil)
 			u.SetOwnerReferences(ownedByMachine())
 			require.NoError(t, unstructured.SetNestedField(s.machine.Object, "ws-1-infra", "spec", "infrastructureRef", "name"))
-		}, v1alpha1.ReasonInfrastructureStuck, "To abandon the host without cleaning it: kubectl -n team-a patch remotemachine ws-1-infra --type=merge", true, 30 * time.Second},
+		}, v1beta1.ReasonInfrastructureStuck, "To abandon the host without cleaning it: kubectl -n team-a patch remotemachine ws-1-infra --type=merge", true, 30 * time.Second},
 		"infrastructure of another owner": {time.Hour, func(_ *scope, u *unstructured.Unstructured) { u.SetAnnotations(nil) },
-			v1alpha1.ReasonMachineDeleting, "Waiting for the Machine to be deleted", false, 30 * time.Second},
+			v1beta1.ReasonMachineDeleting, "Waiting for the Machine to be deleted", false, 30 * time.Second},
 		"infrastructure that is not deleted": {time.Hour, func(_ *scope, u *unstructured.Unstructured) { u.SetDeletionTimestamp(nil) },
-			v1alpha1.ReasonMachineDeleting, "Waiting for the Machine to be deleted", false, 30 * time.Second},
+			v1beta1.ReasonMachineDeleting, "Waiting for the Machine to be deleted", false, 30 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, infrastructure := deleted(t, tt.later)

@@ -11,7 +11,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
@@ -55,7 +55,7 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 		return wait{}, nil
 	}
 	if s.child == nil {
-		return wait{reason: v1alpha1.ReasonNotConnected, until: end, message: "Node " + name + " cannot be drained: " + reclaim.CleanReason(s.childErr.Error())}, nil
+		return wait{reason: v1beta1.ReasonNotConnected, until: end, message: "Node " + name + " cannot be drained: " + reclaim.CleanReason(s.childErr.Error())}, nil
 	}
 	if s.node == nil {
 		return wait{}, nil // the Node does not exist, or may belong to another machine
@@ -66,7 +66,7 @@ func (r *Reconciler) drain(ctx context.Context, s *scope) (wait, error) {
 // drainPass cordons the Node and requests the outstanding evictions once. end is that of the drain.
 func (r *Reconciler) drainPass(ctx context.Context, s *scope, end time.Time) (wait, error) {
 	draining := func(retry time.Duration, format string, args ...any) wait {
-		return wait{reason: v1alpha1.ReasonDraining, message: fmt.Sprintf(format, args...), until: s.next(end, s.after(retry))}
+		return wait{reason: v1beta1.ReasonDraining, message: fmt.Sprintf(format, args...), until: s.next(end, s.after(retry))}
 	}
 	rules, err := r.drainRules(ctx, s)
 	if err != nil {
@@ -134,12 +134,12 @@ func awaitVolumes(ctx context.Context, s *scope) (wait, error) {
 	if s.reached(end) {
 		return wait{}, nil
 	}
-	unmount := wait{reason: v1alpha1.ReasonDraining, until: end,
+	unmount := wait{reason: v1beta1.ReasonDraining, until: end,
 		message: fmt.Sprintf("Node %s is drained. Waiting until its volumes are unmounted, at most until %s", s.node.Name, clock(end))}
 	if !timedOut {
 		return unmount, nil
 	}
-	if last := s.condition(v1alpha1.ConditionShuttingDown); last.reason == v1alpha1.ReasonDraining {
+	if last := s.condition(v1beta1.ConditionShuttingDown); last.reason == v1beta1.ReasonDraining {
 		unmount.message = last.message // it lists the pods
 	}
 	return unmount, failure.OfChild(drain.DeletePodsWithVolumes(ctx, s.child, s.node))
@@ -183,7 +183,7 @@ func (r *Reconciler) cordon(ctx context.Context, s *scope) error {
 		return err
 	}
 	return failure.OfChild(s.child.PatchNode(ctx, live.Name, live.UID, childcluster.NodePatch{
-		Unschedulable: new(true), Annotations: map[string]any{v1alpha1.CordonedAnnotation: "true"},
+		Unschedulable: new(true), Annotations: map[string]any{v1beta1.CordonedAnnotation: "true"},
 	}))
 }
 
@@ -196,7 +196,7 @@ func (s *scope) drainEnd() time.Time {
 	if limit := timeout(s.sm.Spec.NodeDrainTimeout); limit > 0 {
 		return start.Add(limit)
 	}
-	reachable := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionChildClusterReachable)
+	reachable := meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionChildClusterReachable)
 	if s.child != nil || reachable == nil {
 		return time.Time{}
 	}

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -19,7 +19,7 @@ import (
 // recordTimeout stores the end of a drain before its remaining pods are deleted, so that it is reported
 // once. It returns a conflict if the spec has changed, which repeats the reconcile with the new one.
 func (r *Reconciler) recordTimeout(ctx context.Context, s *scope, pods []metav1.PartialObjectMetadata) error {
-	if len(pods) == 0 && s.condition(v1alpha1.ConditionShuttingDown).reason != v1alpha1.ReasonDraining {
+	if len(pods) == 0 && s.condition(v1beta1.ConditionShuttingDown).reason != v1beta1.ReasonDraining {
 		return nil
 	}
 	if same, err := r.isUnchanged(ctx, s); err != nil || !same {
@@ -43,7 +43,7 @@ func (r *Reconciler) recordTimeout(ctx context.Context, s *scope, pods []metav1.
 //     for volumes does not turn a finished drain into one that timed out.
 //   - It starts the wait for volumes, which awaitVolumes limits to unmountTimeout.
 //   - Once stored, it marks the drain as reported, so reportDrain does not report it again.
-func hasDrainEnded(status *v1alpha1.ScheduledMachineStatus) bool {
+func hasDrainEnded(status *v1beta1.ScheduledMachineStatus) bool {
 	return status != nil && status.Shutdown != nil && status.Shutdown.DrainedAt != nil
 }
 
@@ -51,7 +51,7 @@ func hasDrainEnded(status *v1alpha1.ScheduledMachineStatus) bool {
 // returned an error, for example a timeout. Otherwise the next reconcile would find drainedAt, and
 // assume that the drain has been reported.
 func (r *Reconciler) reportStoredDrain(ctx context.Context, s *scope) {
-	live := &v1alpha1.ScheduledMachine{}
+	live := &v1beta1.ScheduledMachine{}
 	if !hasDrainEnded(&s.sm.Status) || hasDrainEnded(s.stored) || r.Live.Get(ctx, key(s.sm), live) != nil {
 		return
 	}
@@ -92,15 +92,15 @@ func (s *scope) drainResult() metrics.Drain {
 // listed, the status cannot be stored, or the host sleeps through the timeout, the report may wait
 // for the deletion of the Machine. The event then names no pods, and in rare cases is repeated.
 func (r *Reconciler) reportDrain(s *scope, result metrics.Drain) {
-	last := s.condition(v1alpha1.ConditionShuttingDown)
-	if result == "" || hasDrainEnded(s.stored) || last.reason == v1alpha1.ReasonMachineDeleting {
+	last := s.condition(v1beta1.ConditionShuttingDown)
+	if result == "" || hasDrainEnded(s.stored) || last.reason == v1beta1.ReasonMachineDeleting {
 		return
 	}
 	r.Metrics.Drain(result)
 	if result != metrics.DrainTimedOut {
 		return
 	}
-	if last.reason != v1alpha1.ReasonDraining && last.reason != v1alpha1.ReasonNotConnected {
+	if last.reason != v1beta1.ReasonDraining && last.reason != v1beta1.ReasonNotConnected {
 		last.message = "" // from before the drain
 	}
 	name, _ := capi.NodeRef(s.machine)

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/drain"
 )
@@ -77,7 +77,7 @@ func TestDecodeDrainRule_BehaviorAndPods(t *testing.T) {
 // leaves ends the schedule of a machine with one pod, and reports whether the pod was not evicted.
 func leaves(t *testing.T, rules ...*unstructured.Unstructured) (d *fixture, kept bool) {
 	t.Helper()
-	d = newFixture(t, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.GracefulShutdownTimeout = "0s" })
+	d = newFixture(t, func(sm *v1beta1.ScheduledMachine) { sm.Spec.GracefulShutdownTimeout = "0s" })
 	d.reconcile()
 	d.join()
 	for _, rule := range rules {
@@ -114,7 +114,7 @@ func TestDrain_ReportsInvalidRule(t *testing.T) {
 	d, kept := leaves(t, drainRule(t, "a", "{drain: {behavior: Dance}}"))
 	require.True(t, kept)
 	require.NotNil(t, d.machine())
-	waiting := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionShuttingDown)
-	require.Equal(t, v1alpha1.ReasonDraining, waiting.Reason)
+	waiting := meta.FindStatusCondition(d.stored().Status.Conditions, v1beta1.ConditionShuttingDown)
+	require.Equal(t, v1beta1.ReasonDraining, waiting.Reason)
 	require.Equal(t, `Node ws-1 cannot be drained: MachineDrainRule team-a/a: spec.drain.behavior: "Dance" is unknown; use Drain, Skip or WaitCompleted`, waiting.Message)
 }

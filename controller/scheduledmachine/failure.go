@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/events"
 	"5spot.finos.org/node-reclaim/controller/failure"
 )
@@ -29,7 +29,7 @@ func (r *Reconciler) conclude(ctx context.Context, s *scope, current row) error 
 		return nil
 	}
 	var rejection error
-	if s.faultReason() == v1alpha1.ReasonRefused {
+	if s.faultReason() == v1beta1.ReasonRefused {
 		rejection = s.fault
 		s.keepRejection(known.With(rejection, s.now))
 	}
@@ -67,15 +67,15 @@ func (r *Reconciler) awaitsNextAttempt(s *scope, known failure.Series) bool {
 // showsAttempt reports whether the stored status shows a machine that is due, or a failed creation. It
 // may not if the request that has failed was the update of the status.
 func (s *scope) showsAttempt() bool {
-	reason := s.condition(v1alpha1.ConditionReady).reason
-	isDue := reason == v1alpha1.ReasonPending && s.condition(v1alpha1.ConditionHostAway) == verdict{}
-	return isDue || reason == v1alpha1.ReasonAPIError || reason == v1alpha1.ReasonRefused
+	reason := s.condition(v1beta1.ConditionReady).reason
+	isDue := reason == v1beta1.ReasonPending && s.condition(v1beta1.ConditionHostAway) == verdict{}
+	return isDue || reason == v1beta1.ReasonAPIError || reason == v1beta1.ReasonRefused
 }
 
 // keepRejection keeps the stored text of a rejection of the same spec.
 func (s *scope) keepRejection(f failure.Series) {
-	was := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionStalled)
-	if was != nil && was.Reason == v1alpha1.ReasonRefused && was.ObservedGeneration == s.sm.Generation && !f.IsSteady() {
+	was := meta.FindStatusCondition(s.before.Status.Conditions, v1beta1.ConditionStalled)
+	if was != nil && was.Reason == v1beta1.ReasonRefused && was.ObservedGeneration == s.sm.Generation && !f.IsSteady() {
 		s.fault = &Fault{Reason: was.Reason, Message: was.Message}
 	}
 }
@@ -84,23 +84,23 @@ func (s *scope) keepRejection(f failure.Series) {
 // a restart. Package emergency reads the reasons for a foreign Machine, so these stay, too.
 func (s *scope) showAPIError(f failure.Series) {
 	var message string
-	switch was := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionReady); {
-	case was != nil && (was.Reason == v1alpha1.ReasonNameTaken || was.Reason == v1alpha1.ReasonOtherName):
+	switch was := meta.FindStatusCondition(s.before.Status.Conditions, v1beta1.ConditionReady); {
+	case was != nil && (was.Reason == v1beta1.ReasonNameTaken || was.Reason == v1beta1.ReasonOtherName):
 		return
-	case was != nil && was.Reason == v1alpha1.ReasonAPIError && !f.IsSteady():
+	case was != nil && was.Reason == v1beta1.ReasonAPIError && !f.IsSteady():
 		message = was.Message
 	case f.Persists():
 		message = f.Message()
 	default:
 		return
 	}
-	s.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonAPIError, message))
+	s.set(v1beta1.ConditionReady, no(v1beta1.ReasonAPIError, message))
 	s.sm.Status.Message = message
 }
 
 // recordError stores a series that ends in an API error. Event and metric do not depend on the status,
 // which may be what cannot be written.
-func (r *Reconciler) recordError(sm *v1alpha1.ScheduledMachine, f failure.Series) {
+func (r *Reconciler) recordError(sm *v1beta1.ScheduledMachine, f failure.Series) {
 	if f.Persists() && !f.Counted {
 		events.APIError(r.Events, sm, f.Message())
 	}

@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -39,15 +39,15 @@ func (r *Reconciler) diagnose(ctx context.Context, s *scope) (wait, error) {
 		return wait{}, nil
 	}
 	// A Node that flaps must not restart the timer of its agent.
-	lackedAgent := s.condition(v1alpha1.ConditionAwaitingNode).reason == v1alpha1.ReasonAgentNotArmed
+	lackedAgent := s.condition(v1beta1.ConditionAwaitingNode).reason == v1beta1.ReasonAgentNotArmed
 	switch {
 	case s.hasReadyNode():
-		s.lacks = v1alpha1.ReasonAgentNotArmed
+		s.lacks = v1beta1.ReasonAgentNotArmed
 	case !r.expectsNode(ctx, s):
 	case lackedAgent && s.lacksAgent():
-		s.lacks = v1alpha1.ReasonAgentNotArmed
+		s.lacks = v1beta1.ReasonAgentNotArmed
 	default:
-		s.lacks = v1alpha1.ReasonNodeNotReady
+		s.lacks = v1beta1.ReasonNodeNotReady
 	}
 	return wait{}, nil
 }
@@ -122,7 +122,7 @@ func (s *scope) lacksAgent() bool { return agentconfig.Unarmed(s.sm, s.node) }
 func (s *scope) worksUnmapped(ctx context.Context) bool {
 	node, _ := s.child.Node(ctx, s.identity.Expected)
 	provisioned, _ := capi.InfrastructureReady(s.machine)
-	protected := len(s.sm.Spec.KillIfCommands) == 0 || s.condition(v1alpha1.ConditionAgentReady).status == metav1.ConditionTrue
+	protected := len(s.sm.Spec.KillIfCommands) == 0 || s.condition(v1beta1.ConditionAgentReady).status == metav1.ConditionTrue
 	return provisioned && node != nil && node.Ready && !node.NotArmed && protected
 }
 

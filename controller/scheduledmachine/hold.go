@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
 
@@ -37,12 +37,12 @@ func (r *Reconciler) updateHold(ctx context.Context, s *scope) (wait, error) {
 	if s.reached(returnsAt) || s.releasedByUser() {
 		return wait{}, r.release(ctx, s)
 	}
-	if s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule {
+	if s.sm.Spec.AfterReclaim == v1beta1.DisableSchedule {
 		if err := r.disableSchedule(ctx, s); err != nil {
 			return wait{}, err
 		}
 	}
-	s.set(v1alpha1.ConditionReclaimed, yes(v1alpha1.ReasonEmergencyReclaim, s.heldMessage()))
+	s.set(v1beta1.ConditionReclaimed, yes(v1beta1.ReasonEmergencyReclaim, s.heldMessage()))
 	return wait{until: s.next(returnsAt)}, r.copyHold(ctx, s)
 }
 
@@ -56,7 +56,7 @@ func (r *Reconciler) release(ctx context.Context, s *scope) error {
 	}
 	reclaimed := s.sm.Status.Reclaim
 	reclaimed.ReleasedAt, reclaimed.ReturnsAt = new(times.Micro(s.now)), nil
-	s.set(v1alpha1.ConditionReclaimed, no(v1alpha1.ReasonReleased, "The machine follows its schedule again"))
+	s.set(v1beta1.ConditionReclaimed, no(v1beta1.ReasonReleased, "The machine follows its schedule again"))
 	return nil
 }
 
@@ -76,13 +76,13 @@ func (s *scope) restoreHold() {
 // copyHold updates HoldAnnotation, which package emergency has written, and removes it when the machine
 // is no longer held out.
 func (r *Reconciler) copyHold(ctx context.Context, s *scope) error {
-	_, exists := s.sm.Annotations[v1alpha1.HoldAnnotation]
+	_, exists := s.sm.Annotations[v1beta1.HoldAnnotation]
 	switch holds := s.sm.Status.Reclaim.Holds(); {
 	case holds && !s.sm.HoldIsCopied():
 		text, _ := json.Marshal(s.sm.Status.Reclaim) // strings and times always encode
-		return r.annotate(ctx, s, "updating annotation 5spot.finos.org/hold", map[string]any{v1alpha1.HoldAnnotation: string(text)}, nil)
+		return r.annotate(ctx, s, "updating annotation 5spot.finos.org/hold", map[string]any{v1beta1.HoldAnnotation: string(text)}, nil)
 	case !holds && exists:
-		return r.annotate(ctx, s, "removing annotation 5spot.finos.org/hold", map[string]any{v1alpha1.HoldAnnotation: nil}, nil)
+		return r.annotate(ctx, s, "removing annotation 5spot.finos.org/hold", map[string]any{v1beta1.HoldAnnotation: nil}, nil)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (r *Reconciler) annotate(ctx context.Context, s *scope, doing string, annot
 	patched := s.sm.DeepCopy()
 	if err := r.Client.Patch(ctx, patched, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		if refused(err) {
-			return &Fault{Reason: v1alpha1.ReasonRefused, Message: doing + ": " + err.Error()}
+			return &Fault{Reason: v1beta1.ReasonRefused, Message: doing + ": " + err.Error()}
 		}
 		return fmt.Errorf("%s: %w", doing, err)
 	}
@@ -111,8 +111,8 @@ func (r *Reconciler) annotate(ctx context.Context, s *scope, doing string, annot
 
 // releasedByUser reports whether a user has ended the hold.
 func (s *scope) releasedByUser() bool {
-	enabledAgain := s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule && s.sm.ScheduleDisabledByReclaim() && s.sm.Spec.IsEnabled()
-	return s.sm.Annotations[v1alpha1.ReleaseAnnotation] == s.sm.Status.Reclaim.ID || enabledAgain
+	enabledAgain := s.sm.Spec.AfterReclaim == v1beta1.DisableSchedule && s.sm.ScheduleDisabledByReclaim() && s.sm.Spec.IsEnabled()
+	return s.sm.Annotations[v1beta1.ReleaseAnnotation] == s.sm.Status.Reclaim.ID || enabledAgain
 }
 
 // disableSchedule sets the spec's EnabledField to false, once for each reclaim. The same patch
@@ -122,7 +122,7 @@ func (r *Reconciler) disableSchedule(ctx context.Context, s *scope) error {
 	reclaimed := s.sm.Status.Reclaim
 	if !s.sm.ScheduleDisabledByReclaim() {
 		err := r.annotate(ctx, s, "setting "+s.sm.Spec.EnabledField()+" to false after a reclaim",
-			map[string]any{v1alpha1.ScheduleDisabledForAnnotation: reclaimed.ID}, s.sm.Spec.EnabledPatch(false))
+			map[string]any{v1beta1.ScheduleDisabledForAnnotation: reclaimed.ID}, s.sm.Spec.EnabledPatch(false))
 		if err != nil {
 			return err
 		}
@@ -148,7 +148,7 @@ func (s *scope) heldMessage() string {
 	if !s.sm.Spec.Returns() || reclaimed.ReturnsAt == nil {
 		return message + s.releaseCommand()
 	}
-	if s.faultReason() == v1alpha1.ReasonInvalidSchedule {
+	if s.faultReason() == v1beta1.ReasonInvalidSchedule {
 		return message + "Its schedule is invalid"
 	}
 	ref := s.sm.Spec.Schedule
@@ -178,10 +178,10 @@ func (s *scope) clock(t time.Time) string {
 
 // releaseCommand returns the command that releases the machine.
 func (s *scope) releaseCommand() string {
-	if s.sm.Spec.AfterReclaim == v1alpha1.DisableSchedule {
+	if s.sm.Spec.AfterReclaim == v1beta1.DisableSchedule {
 		patch, _ := json.Marshal(s.sm.Spec.EnabledPatch(true)) // maps of booleans always encode
 		return fmt.Sprintf(`To return it: kubectl -n %s patch sm %s --type=merge -p '{"spec":%s}' --field-manager=5spot`, s.sm.Namespace, s.sm.Name, patch)
 	}
 	return fmt.Sprintf("To return it: kubectl -n %s annotate --overwrite sm %s %s=%s --field-manager=5spot",
-		s.sm.Namespace, s.sm.Name, v1alpha1.ReleaseAnnotation, s.sm.Status.Reclaim.ID)
+		s.sm.Namespace, s.sm.Name, v1beta1.ReleaseAnnotation, s.sm.Status.Reclaim.ID)
 }

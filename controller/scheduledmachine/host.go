@@ -5,7 +5,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
@@ -24,18 +24,18 @@ func (r *Reconciler) probeHost(ctx context.Context, s *scope) (_ wait, err error
 	if s.host.Waiting == "" {
 		return wait{}, err
 	}
-	return wait{reason: v1alpha1.ReasonHostAway, message: s.host.Waiting, until: s.after(hostprobe.Interval)}, err
+	return wait{reason: v1beta1.ReasonHostAway, message: s.host.Waiting, until: s.after(hostprobe.Interval)}, err
 }
 
 // confirmSilence keeps the report of a host without SSH through an outage of the child cluster, in which
 // the drain may not get as far as the probe, and the Node is unknown.
 func (r *Reconciler) confirmSilence(ctx context.Context, s *scope) (wait, error) {
-	if s.state() != leaving || s.condition(v1alpha1.ConditionAwaitingProgress).reason != v1alpha1.ReasonHostAway {
+	if s.state() != leaving || s.condition(v1beta1.ConditionAwaitingProgress).reason != v1beta1.ReasonHostAway {
 		return wait{}, nil
 	}
 	away, err := r.probeHost(ctx, s)
 	if s.child == nil && away.message != "" && s.host.Unexplained == "" {
-		s.host.Unexplained = hostprobe.LastUnexplained(s.sm, s.since(v1alpha1.ConditionChildClusterReachable), s.now)
+		s.host.Unexplained = hostprobe.LastUnexplained(s.sm, s.since(v1beta1.ConditionChildClusterReachable), s.now)
 	}
 	return wait{until: away.until}, err
 }
@@ -46,17 +46,17 @@ func (s *scope) setHostAway() {
 	mayBeAway := !s.host.Answers && s.machine != nil && s.machine.GetDeletionTimestamp() == nil && !s.hasReadyNode()
 	message := s.host.Waiting
 	if message == "" && mayBeAway {
-		message = s.condition(v1alpha1.ConditionHostAway).message
+		message = s.condition(v1beta1.ConditionHostAway).message
 	} else {
 		s.sm.Status.HostMayWrite = s.host.MayWrite
 	}
-	s.setWhileTrue(v1alpha1.ConditionHostAway, message != "", v1alpha1.ReasonHostAway, message)
+	s.setWhileTrue(v1beta1.ConditionHostAway, message != "", v1beta1.ReasonHostAway, message)
 }
 
 // showUnexplainedSilence puts hostprobe.Verdict.Unexplained into Ready, and reports whether it has done
 // so. Another fault keeps its place in Ready.
 func (s *scope) showUnexplainedSilence() bool {
-	ready := s.condition(v1alpha1.ConditionReady)
+	ready := s.condition(v1beta1.ConditionReady)
 	if s.host.Unexplained == "" || s.paused() || ready.status != metav1.ConditionFalse || status.ReadyFault(&s.sm.Status) != nil {
 		return false
 	}
@@ -66,6 +66,6 @@ func (s *scope) showUnexplainedSilence() bool {
 	if s.takenOut() && !isSetUp(s.machine) {
 		return false // nothing runs on the previous host, and no other one waits to join
 	}
-	s.set(v1alpha1.ConditionReady, no(ready.reason, s.host.Unexplained))
+	s.set(v1beta1.ConditionReady, no(ready.reason, s.host.Unexplained))
 	return true
 }

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -31,7 +31,7 @@ func (d *fixture) join() {
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	require.NoError(d.t, d.child.Create(d.t.Context(), node))
 	d.reconcileUntilStable()
-	require.Equal(d.t, v1alpha1.PhaseActive, d.stored().Status.Phase)
+	require.Equal(d.t, v1beta1.PhaseActive, d.stored().Status.Phase)
 }
 
 // reconcileUntilStable reconciles often enough for every step that waits for its own watch event.
@@ -61,7 +61,7 @@ func (d *fixture) power(on bool) {
 }
 
 func (d *fixture) away() string {
-	condition := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionHostAway)
+	condition := meta.FindStatusCondition(d.stored().Status.Conditions, v1beta1.ConditionHostAway)
 	if condition == nil {
 		return ""
 	}
@@ -75,7 +75,7 @@ func TestHost_OffWhenScheduleStarts(t *testing.T) {
 	require.Equal(t, 30*time.Second, result.RequeueAfter)
 	require.Nil(t, d.machine())
 	require.Contains(t, d.away(), "Host 10.0.0.1:22 does not answer over SSH")
-	require.Equal(t, v1alpha1.PhasePending, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhasePending, d.stored().Status.Phase)
 	d.up = true
 	d.reconcile()
 	require.NotNil(t, d.machine())
@@ -94,7 +94,7 @@ func TestHost_OffWhenScheduleEnds(t *testing.T) {
 	require.True(t, d.node().Spec.Unschedulable)
 	require.Equal(t, uid, d.machine().GetUID())
 	require.Contains(t, d.away(), "5spot.finos.org/abandon="+string(uid))
-	require.Equal(t, v1alpha1.PhaseShuttingDown, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhaseShuttingDown, d.stored().Status.Phase)
 
 	t.Run("host is on before the schedule opens", func(t *testing.T) {
 		d.now = d.now.Add(time.Hour)
@@ -121,7 +121,7 @@ func TestHost_OnAfterScheduleOpensKeepsMachine(t *testing.T) {
 	require.False(t, childcluster.NodeOf(d.node()).OutOfService)
 	require.False(t, d.node().Spec.Unschedulable)
 	require.Equal(t, uid, d.machine().GetUID())
-	require.Equal(t, v1alpha1.PhaseActive, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhaseActive, d.stored().Status.Phase)
 	require.Empty(t, d.away())
 }
 
@@ -129,7 +129,7 @@ func TestHost_OnAfterScheduleOpensKeepsMachine(t *testing.T) {
 func TestShutdown_WaitsForVolumes(t *testing.T) {
 	for name, unmounted := range map[string]bool{"until they are unmounted": true, "for 30 seconds at most": false} {
 		t.Run(name, func(t *testing.T) {
-			d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) {
+			d := newFixture(t, func(sm *v1beta1.ScheduledMachine) {
 				sm.Spec.GracefulShutdownTimeout, sm.Spec.NodeDrainTimeout = "0s", "5s" // does not limit this wait
 			})
 			d.reconcile()
@@ -140,7 +140,7 @@ func TestShutdown_WaitsForVolumes(t *testing.T) {
 			d.now = d.now.Add(10 * time.Second)
 			d.reconcileUntilStable()
 			require.NotNil(t, d.machine())
-			waits := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionShuttingDown)
+			waits := meta.FindStatusCondition(d.stored().Status.Conditions, v1beta1.ConditionShuttingDown)
 			require.Contains(t, waits.Message, "Node ws-1 is drained. Waiting until its volumes are unmounted")
 
 			if unmounted {
@@ -166,12 +166,12 @@ func TestHost_Abandoned(t *testing.T) {
 	for name, giveUp := range map[string]func(*fixture){
 		"by annotation": func(d *fixture) {
 			sm := d.stored()
-			sm.Annotations = map[string]string{v1alpha1.AbandonAnnotation: string(d.machine().GetUID())}
+			sm.Annotations = map[string]string{v1beta1.AbandonAnnotation: string(d.machine().GetUID())}
 			require.NoError(d.t, d.management.Update(d.t.Context(), sm))
 		},
 		"after a week": func(d *fixture) {
 			sm := d.stored()
-			meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionHostAway).LastTransitionTime = metav1.NewTime(d.now.Add(-7 * 24 * time.Hour))
+			meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionHostAway).LastTransitionTime = metav1.NewTime(d.now.Add(-7 * 24 * time.Hour))
 			require.NoError(d.t, d.management.Status().Update(d.t.Context(), sm))
 		},
 	} {
@@ -213,7 +213,7 @@ func TestHost_AbandonedWhileScheduleIsOpen(t *testing.T) {
 			begin(d)
 			sm, uid := d.stored(), d.machine().GetUID()
 			require.Contains(t, d.away(), "5spot.finos.org/abandon="+string(uid))
-			sm.Annotations = map[string]string{v1alpha1.AbandonAnnotation: string(uid)}
+			sm.Annotations = map[string]string{v1beta1.AbandonAnnotation: string(uid)}
 			require.NoError(t, d.management.Update(t.Context(), sm))
 			d.reconcileUntilStable()
 			require.Nil(t, d.machine())
@@ -224,7 +224,7 @@ func TestHost_AbandonedWhileScheduleIsOpen(t *testing.T) {
 
 // The seven days must not begin again after each outage of the child cluster.
 func TestHost_AwayWhileChildIsUnreachable(t *testing.T) {
-	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeDrainTimeout = "0s" })
+	d := newFixture(t, func(sm *v1beta1.ScheduledMachine) { sm.Spec.NodeDrainTimeout = "0s" })
 	d.reconcile()
 	d.join()
 	d.power(false)
@@ -265,17 +265,17 @@ func TestJoin_RefusalIsReportedAndRetried(t *testing.T) {
 			d.reconcile()
 			d.refuse(status)
 			d.reconcile()
-			ready := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionReady)
-			require.Equal(t, v1alpha1.ReasonHostRefuses, ready.Reason)
+			ready := meta.FindStatusCondition(d.stored().Status.Conditions, v1beta1.ConditionReady)
+			require.Equal(t, v1beta1.ReasonHostRefuses, ready.Reason)
 			require.Equal(t, reason.Message(), ready.Message)
-			first := d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation]
+			first := d.remoteMachine().GetAnnotations()[v1beta1.JoinAttemptAnnotation]
 			require.NotEmpty(t, first)
 			d.now = d.now.Add(time.Minute)
 			d.reconcile()
-			require.Equal(t, first, d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
+			require.Equal(t, first, d.remoteMachine().GetAnnotations()[v1beta1.JoinAttemptAnnotation])
 			d.now = d.now.Add(time.Minute)
 			d.reconcile()
-			require.NotEqual(t, first, d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
+			require.NotEqual(t, first, d.remoteMachine().GetAnnotations()[v1beta1.JoinAttemptAnnotation])
 		})
 	}
 }
@@ -286,16 +286,16 @@ func TestJoin_NotRetriedWhileHostIsOff(t *testing.T) {
 	d.reconcile()
 	d.refuse(75)
 	d.reconcile()
-	first := d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation]
+	first := d.remoteMachine().GetAnnotations()[v1beta1.JoinAttemptAnnotation]
 	d.up = false
 	d.now = d.now.Add(3 * time.Minute)
 	d.reconcile()
-	require.Equal(t, first, d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
+	require.Equal(t, first, d.remoteMachine().GetAnnotations()[v1beta1.JoinAttemptAnnotation])
 	require.NotEmpty(t, d.away())
 }
 
 func TestJoin_MachineIsCreatedAgainBeforeItsTokenExpires(t *testing.T) {
-	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
+	d := newFixture(t, func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
 	d.reconcile()
 	d.refuse(75)
 	d.reconcile()
@@ -356,7 +356,7 @@ func TestJoins_HighestPriorityJoinsFirst(t *testing.T) {
 // If the API server rejects an object, or an old one is still being deleted, other hosts must be
 // able to join.
 func TestJoins_FailedCreationDoesNotCount(t *testing.T) {
-	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.BootstrapSpec.Spec.Raw = []byte(`null`) })
+	d := newFixture(t, func(sm *v1beta1.ScheduledMachine) { sm.Spec.BootstrapSpec.Spec.Raw = []byte(`null`) })
 	d.reconciler.Joins.Limit = 1
 	d.reconcile()
 	require.Nil(t, d.machine())

@@ -13,7 +13,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -57,17 +57,17 @@ func skipsMoreChecks(ctx context.Context, s *scope) bool {
 	if reason != k0smotron.FirewallAtRisk && reason != k0smotron.FirewallUntested && reason != k0smotron.DiskFull {
 		return false
 	}
-	recorded := strings.Fields(s.machine.GetAnnotations()[v1alpha1.SkippedChecksAnnotation])
+	recorded := strings.Fields(s.machine.GetAnnotations()[v1beta1.SkippedChecksAnnotation])
 	return slices.ContainsFunc(skippedChecks(ctx, s), func(check string) bool { return !slices.Contains(recorded, check) })
 }
 
 // skipsDeclaredCheck reports whether the Machine skips a test of the firewall that KubeRouterAnnotation
 // now asks for. The child cluster can overrule the annotation, and is only read if the two differ.
 func skipsDeclaredCheck(ctx context.Context, s *scope) bool {
-	if s.sm.Annotations[v1alpha1.KubeRouterAnnotation] == "" {
+	if s.sm.Annotations[v1beta1.KubeRouterAnnotation] == "" {
 		return false
 	}
-	recorded := strings.Fields(s.machine.GetAnnotations()[v1alpha1.SkippedChecksAnnotation])
+	recorded := strings.Fields(s.machine.GetAnnotations()[v1beta1.SkippedChecksAnnotation])
 	exceeds := func(allowed []string) bool {
 		return slices.ContainsFunc(recorded, func(check string) bool { return check != hostscripts.CheckDisk && !slices.Contains(allowed, check) })
 	}

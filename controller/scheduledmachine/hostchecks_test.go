@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -27,7 +27,7 @@ func TestJoin_StartsOverWhenAFailedCheckNoLongerApplies(t *testing.T) {
 		}},
 		hostscripts.CheckIPv4Filter: {hostscripts.StatusFirewallUntested, func(d *fixture) {
 			sm := d.stored()
-			metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1alpha1.KubeRouterAnnotation, "none")
+			metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1beta1.KubeRouterAnnotation, "none")
 			d.management.Put(sm)
 		}},
 		hostscripts.CheckDisk: {hostscripts.StatusDiskFull, func(d *fixture) {
@@ -62,7 +62,7 @@ func TestJoin_StartsOverWhenASkippedCheckIsDeclared(t *testing.T) {
 	d := newFixture(t)
 	declare := func(families string) {
 		sm := d.stored()
-		metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1alpha1.KubeRouterAnnotation, families)
+		metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1beta1.KubeRouterAnnotation, families)
 		d.management.Put(sm)
 		d.reconcile()
 	}
@@ -73,5 +73,5 @@ func TestJoin_StartsOverWhenASkippedCheckIsDeclared(t *testing.T) {
 	declare("ipv4")
 	require.Nil(t, d.machine(), "the host would join untested when the program ends")
 	d.reconcile()
-	require.Equal(t, hostscripts.CheckIPv6Filter, d.machine().GetAnnotations()[v1alpha1.SkippedChecksAnnotation])
+	require.Equal(t, hostscripts.CheckIPv6Filter, d.machine().GetAnnotations()[v1beta1.SkippedChecksAnnotation])
 }

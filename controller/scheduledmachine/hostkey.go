@@ -5,7 +5,7 @@ import (
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
@@ -18,13 +18,13 @@ func (s *scope) needsHostKey() bool {
 
 // keyAtCreation returns the key that the host has proved when its Machine was created.
 func (s *scope) keyAtCreation() hostprobe.Record {
-	record, _ := hostprobe.ParseRecord(s.machine.GetAnnotations()[v1alpha1.HostKeyAnnotation])
+	record, _ := hostprobe.ParseRecord(s.machine.GetAnnotations()[v1beta1.HostKeyAnnotation])
 	return record
 }
 
 // recheckHostKey probes a host whose unfinished join was being removed, because its key may be the cause.
 func (r *Reconciler) recheckHostKey(ctx context.Context, s *scope) (wait, error) {
-	if s.before.Status.Phase != v1alpha1.PhaseShuttingDown || s.state() != joining {
+	if s.before.Status.Phase != v1beta1.PhaseShuttingDown || s.state() != joining {
 		return wait{}, nil
 	}
 	_, err := r.probeHost(ctx, s)
@@ -55,7 +55,7 @@ func (r *Reconciler) recordHostKey(ctx context.Context, s *scope) (wait, error) 
 	if recorded, valid := hostprobe.RecordFor(s.sm, joined.Address); !valid || recorded.String() != "" || joined.Address != hostprobe.AddressOf(s.sm) {
 		return wait{}, nil
 	}
-	if err := r.annotate(ctx, s, "recording the host key", map[string]any{v1alpha1.HostKeyAnnotation: joined.String()}, nil); err != nil {
+	if err := r.annotate(ctx, s, "recording the host key", map[string]any{v1beta1.HostKeyAnnotation: joined.String()}, nil); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Recording the host key failed", "reason", err.Error())
 		return wait{until: s.after(faultRetryInterval)}, nil
 	}

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -49,7 +49,7 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope) (wait, erro
 		return result, nil // the host was switched off before it joined
 	}
 	if reason, refused := k0smotron.JoinRefusal(s.joinFailure()); refused {
-		result.reason, result.message, result.explained = v1alpha1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, reason), !reason.NeedsPerson()
+		result.reason, result.message, result.explained = v1beta1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, reason), !reason.NeedsPerson()
 	}
 	if s.unprotected != nil || s.rereading {
 		return result, nil // this Machine may also lack the isolation of the spec
@@ -60,13 +60,13 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope) (wait, erro
 // retryJoin changes an annotation of the infrastructure object, so that k0smotron reconciles it and
 // tries to join the host again.
 func (r *Reconciler) retryJoin(ctx context.Context, s *scope, object *unstructured.Unstructured) error {
-	last, err := time.Parse(time.RFC3339, object.GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
+	last, err := time.Parse(time.RFC3339, object.GetAnnotations()[v1beta1.JoinAttemptAnnotation])
 	recent := err == nil && s.now.Sub(last) < joinRetryInterval
 	woken := wakeRecord(&s.sm.Status).Attempts > 0 // it could fall asleep again while others go first
 	if hasTurn := !recent && r.Joins.mayRetry(s.now); !hasTurn && !woken {
 		return nil
 	}
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, object.GetUID(), v1alpha1.JoinAttemptAnnotation, s.now.UTC().Format(time.RFC3339))
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, object.GetUID(), v1beta1.JoinAttemptAnnotation, s.now.UTC().Format(time.RFC3339))
 	if err := r.Client.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch)); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("requesting another join attempt of %s %s: %w", object.GetKind(), object.GetName(), err)
 	}

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -31,7 +31,7 @@ type ban struct {
 // in the scope, but not the state, which depends on it. A change of the ScheduledMachine, or of the
 // Cluster's spec or annotations, triggers a reconcile. For other facts, the observation has to requeue.
 func (s *scope) joinBan() ban {
-	cluster, replacement := s.sm.Spec.ClusterName, s.condition(v1alpha1.ConditionReplacement)
+	cluster, replacement := s.sm.Spec.ClusterName, s.condition(v1beta1.ConditionReplacement)
 	entry := s.describeBadEntry()
 	switch {
 	case s.cluster == nil: // Cluster API could not delete a Machine without it
@@ -45,12 +45,12 @@ func (s *scope) joinBan() ban {
 	case s.machine == nil && s.fault != nil:
 		return ban{message: s.fault.Error()}
 	case s.host.Unverified != "":
-		return ban{fault: v1alpha1.ReasonHostKeyMismatch, message: s.host.Unverified}
+		return ban{fault: v1beta1.ReasonHostKeyMismatch, message: s.host.Unverified}
 	case entry != "":
-		return ban{fault: v1alpha1.ReasonInvalidEntry, message: entry}
+		return ban{fault: v1beta1.ReasonInvalidEntry, message: entry}
 	case s.unprotected != nil:
 		return s.protectionBan()
-	case s.machine == nil && replacement.reason == v1alpha1.ReasonBackingOff:
+	case s.machine == nil && replacement.reason == v1beta1.ReasonBackingOff:
 		return ban{message: replacement.message}
 	}
 	return ban{}
@@ -72,7 +72,7 @@ func (s *scope) describeBadEntry() string {
 // checkEntries reports a bad entry while the schedule is closed. Otherwise it would only show at night.
 func checkEntries(_ context.Context, s *scope) (wait, error) {
 	if message := s.describeBadEntry(); message != "" && s.awaitsSchedule() && !s.deleted() {
-		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidEntry, Message: message}
+		return wait{}, &Fault{Reason: v1beta1.ReasonInvalidEntry, Message: message}
 	}
 	return wait{}, nil
 }
@@ -83,7 +83,7 @@ func (s *scope) wouldShareNetwork() bool {
 	if s.machine == nil || isSetUp(s.machine) {
 		return false
 	}
-	return s.sm.Spec.HostNetworking == v1alpha1.HostNetworkingDedicated && s.machine.GetLabels()[v1alpha1.MACAddressLabel] == ""
+	return s.sm.Spec.HostNetworking == v1beta1.HostNetworkingDedicated && s.machine.GetLabels()[v1beta1.MACAddressLabel] == ""
 }
 
 // awaitPermission delays the creation of a Machine during a ban.
@@ -94,7 +94,7 @@ func awaitPermission(_ context.Context, s *scope) (wait, error) {
 		return result, &Fault{Reason: b.fault, Message: b.message}
 	}
 	if s.cluster == nil {
-		result.reason = v1alpha1.ReasonClusterGone
+		result.reason = v1beta1.ReasonClusterGone
 	}
 	return result, nil
 }

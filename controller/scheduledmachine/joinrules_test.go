@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
@@ -47,14 +47,14 @@ func TestJoinBan_RemovesAWaitingMachineThatLacksTheDedicatedIP(t *testing.T) {
 			d.refuse(hostscripts.StatusProgramRuns)
 			sm := d.stored()
 			sm.Generation++
-			sm.Spec.HostNetworking, sm.Spec.BootstrapSpec.Spec.Raw = v1alpha1.HostNetworkingDedicated, []byte(test.bootstrap)
+			sm.Spec.HostNetworking, sm.Spec.BootstrapSpec.Spec.Raw = v1beta1.HostNetworkingDedicated, []byte(test.bootstrap)
 			d.management.Put(sm)
 			for range 4 {
 				d.reconcile()
 			}
 			require.Equal(t, test.replaced, d.machine() != nil)
 			if test.replaced {
-				require.Contains(t, d.machine().GetLabels(), v1alpha1.MACAddressLabel)
+				require.Contains(t, d.machine().GetLabels(), v1beta1.MACAddressLabel)
 			}
 		})
 	}

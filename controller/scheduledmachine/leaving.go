@@ -8,7 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -46,10 +46,10 @@ func (s *scope) expeditedFrom() time.Time {
 func (s *scope) beginShutdown() {
 	shutdown, now := s.sm.Status.Shutdown, times.Micro(s.now)
 	if shutdown == nil || shutdown.MachineUID != s.machine.GetUID() {
-		s.sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: s.machine.GetUID(), StartedAt: now}
+		s.sm.Status.Shutdown = &v1beta1.ShutdownStatus{MachineUID: s.machine.GetUID(), StartedAt: now}
 		return
 	}
-	if s.condition(v1alpha1.ConditionShuttingDown).reason == v1alpha1.ReasonPaused {
+	if s.condition(v1beta1.ConditionShuttingDown).reason == v1beta1.ReasonPaused {
 		shutdown.StartedAt, shutdown.DrainStartedAt, shutdown.DrainedAt = now, nil, nil
 	}
 	for _, at := range []*metav1.MicroTime{&shutdown.StartedAt, shutdown.DrainStartedAt, shutdown.DrainedAt} {
@@ -67,7 +67,7 @@ func (r *Reconciler) awaitGrace(ctx context.Context, s *scope) (wait, error) {
 	if !joined || s.clusterDeleted() || s.reached(s.expeditedFrom()) || s.reached(end) {
 		return wait{}, nil
 	}
-	grace := wait{reason: v1alpha1.ReasonGracePeriod, explained: true, until: end,
+	grace := wait{reason: v1beta1.ReasonGracePeriod, explained: true, until: end,
 		message: fmt.Sprintf("The drain of Node %s begins at %s, after spec.gracefulShutdownTimeout", node, clock(end))}
 	if s.node == nil {
 		return grace, nil
@@ -87,7 +87,7 @@ func awaitBootstrapData(_ context.Context, s *scope) (wait, error) {
 	if capi.BootstrapDataReady(s.machine) || s.reached(end) {
 		return wait{}, nil
 	}
-	return wait{reason: v1alpha1.ReasonWaitingForBootstrap, until: end, message: fmt.Sprintf(
+	return wait{reason: v1beta1.ReasonWaitingForBootstrap, until: end, message: fmt.Sprintf(
 		"Waiting for the bootstrap data of %s %s, because the provider cannot delete its %s without it. The Machine is deleted at %s in any case",
 		s.sm.Spec.BootstrapSpec.Kind, s.sm.Name, s.sm.Spec.InfrastructureSpec.Kind, clock(end))}, nil
 }
@@ -109,7 +109,7 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (wait, error) {
 
 // timeout parses a timeout of the spec. The API server rejects invalid values, but older objects
 // may have them; they get the default.
-func timeout(t v1alpha1.Timeout) time.Duration {
+func timeout(t v1beta1.Timeout) time.Duration {
 	d, err := time.ParseDuration(string(t))
 	if err != nil {
 		return 5 * time.Minute

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/internal/times"
@@ -28,7 +28,7 @@ var dusk = time.Date(2026, 4, 20, 18, 0, 0, 0, time.UTC)
 // child cluster is unreachable.
 func shuttingDown(t *testing.T, later time.Duration) *scope {
 	t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	sm.Namespace, sm.Name, sm.UID = "team-a", "ws-1", "sm-1"
 	sm.Spec.ClusterName = "child"
 	sm.Spec.GracefulShutdownTimeout, sm.Spec.NodeDrainTimeout = "5m", "10m"
@@ -38,39 +38,39 @@ func shuttingDown(t *testing.T, later time.Duration) *scope {
 	s.machine.SetUID("m-1")
 	require.NoError(t, unstructured.SetNestedField(s.machine.Object, "ws-1", "status", "nodeRef", "name"))
 	s.cluster = capi.EmptyCluster()
-	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk)}
+	sm.Status.Shutdown = &v1beta1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk)}
 	return s
 }
 
 func TestBeginShutdown(t *testing.T) {
 	later := times.Micro(dusk.Add(time.Minute))
 	for name, tt := range map[string]struct {
-		change func(*v1alpha1.ScheduledMachineStatus)
-		want   v1alpha1.ShutdownStatus
+		change func(*v1beta1.ScheduledMachineStatus)
+		want   v1beta1.ShutdownStatus
 	}{
 		"continues the recorded shutdown": {
-			func(status *v1alpha1.ScheduledMachineStatus) {
+			func(status *v1beta1.ScheduledMachineStatus) {
 				status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk.Add(time.Second)))
 			},
-			v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk), DrainStartedAt: ptr.To(times.Micro(dusk.Add(time.Second)))},
+			v1beta1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk), DrainStartedAt: ptr.To(times.Micro(dusk.Add(time.Second)))},
 		},
 		"starts a shutdown": {
-			func(status *v1alpha1.ScheduledMachineStatus) { status.Shutdown = nil },
-			v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: later},
+			func(status *v1beta1.ScheduledMachineStatus) { status.Shutdown = nil },
+			v1beta1.ShutdownStatus{MachineUID: "m-1", StartedAt: later},
 		},
 		"replaces the shutdown of an earlier Machine": {
-			func(status *v1alpha1.ScheduledMachineStatus) {
+			func(status *v1beta1.ScheduledMachineStatus) {
 				status.Shutdown.MachineUID, status.Shutdown.CordonedNodeUID = "m-0", "n-0"
 			},
-			v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: later},
+			v1beta1.ShutdownStatus{MachineUID: "m-1", StartedAt: later},
 		},
 		"corrects a start time in the future": {
-			func(status *v1alpha1.ScheduledMachineStatus) {
+			func(status *v1beta1.ScheduledMachineStatus) {
 				status.Shutdown.StartedAt = times.Micro(dusk.Add(time.Hour))
 				status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk.Add(2 * time.Hour)))
 				status.Shutdown.DrainedAt = ptr.To(times.Micro(dusk.Add(3 * time.Hour)))
 			},
-			v1alpha1.ShutdownStatus{MachineUID: "m-1", StartedAt: later, DrainStartedAt: &later, DrainedAt: &later},
+			v1beta1.ShutdownStatus{MachineUID: "m-1", StartedAt: later, DrainStartedAt: &later, DrainedAt: &later},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestAwaitGrace(t *testing.T) {
 			require.Equal(t, tt.over, result.message == "")
 			require.Equal(t, tt.wake, max(result.until.Sub(s.now), 0))
 			if !tt.over {
-				require.Equal(t, v1alpha1.ReasonGracePeriod, result.reason)
+				require.Equal(t, v1beta1.ReasonGracePeriod, result.reason)
 				require.Equal(t, "The drain of Node ws-1 begins at 18:05:00Z, after spec.gracefulShutdownTimeout", result.message)
 			}
 		})
@@ -117,7 +117,7 @@ func TestDrain_EndsAtTimeoutWhileChildIsUnreachable(t *testing.T) {
 			s.sm.Spec.NodeDrainTimeout = "0s"
 			s.sm.Status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk))
 			meta.SetStatusCondition(&s.sm.Status.Conditions, metav1.Condition{
-				Type: v1alpha1.ConditionChildClusterReachable, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(at),
+				Type: v1beta1.ConditionChildClusterReachable, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(at),
 			})
 		}
 	}
@@ -141,7 +141,7 @@ func TestDrain_EndsAtTimeoutWhileChildIsUnreachable(t *testing.T) {
 			require.Equal(t, tt.over, result.message == "")
 			require.Equal(t, tt.wake, max(result.until.Sub(s.now), 0))
 			if !tt.over {
-				require.Equal(t, v1alpha1.ReasonNotConnected, result.reason)
+				require.Equal(t, v1beta1.ReasonNotConnected, result.reason)
 				require.Equal(t, "Node ws-1 cannot be drained: it does not answer", result.message)
 				require.NotNil(t, s.sm.Status.Shutdown.DrainStartedAt)
 			}
@@ -166,7 +166,7 @@ func TestAwaitBootstrapData_HasLimit(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, tt.over, result.message == "")
 			if !tt.over {
-				require.Equal(t, v1alpha1.ReasonWaitingForBootstrap, result.reason)
+				require.Equal(t, v1beta1.ReasonWaitingForBootstrap, result.reason)
 				require.Contains(t, result.message, "Waiting for the bootstrap data of K0sWorkerConfig ws-1")
 				require.Contains(t, result.message, "deleted at 18:10:00Z in any case")
 				require.Equal(t, s.after(time.Minute), result.until)
@@ -189,16 +189,16 @@ func TestReportDrain_ReportsTimeoutOnce(t *testing.T) {
 		last    wait
 		want    sent
 	}{
-		"with pods left":            {metrics.DrainTimedOut, wait{reason: v1alpha1.ReasonDraining, message: "pods left: 2"}, sent{gone + ". Last seen: pods left: 2"}},
-		"child cluster unreachable": {metrics.DrainTimedOut, wait{reason: v1alpha1.ReasonNotConnected, message: "no answer"}, sent{gone + ". Last seen: no answer"}},
-		"never checked":             {metrics.DrainTimedOut, wait{reason: v1alpha1.ReasonGracePeriod, message: "grace"}, sent{gone}},
-		"Machine already deleted":   {metrics.DrainTimedOut, wait{reason: v1alpha1.ReasonMachineDeleting, message: "deleting"}, nil},
-		"drained":                   {metrics.Drained, wait{reason: v1alpha1.ReasonDraining, message: "pods left: 2"}, nil},
-		"without a drain":           {"", wait{reason: v1alpha1.ReasonGracePeriod}, nil},
+		"with pods left":            {metrics.DrainTimedOut, wait{reason: v1beta1.ReasonDraining, message: "pods left: 2"}, sent{gone + ". Last seen: pods left: 2"}},
+		"child cluster unreachable": {metrics.DrainTimedOut, wait{reason: v1beta1.ReasonNotConnected, message: "no answer"}, sent{gone + ". Last seen: no answer"}},
+		"never checked":             {metrics.DrainTimedOut, wait{reason: v1beta1.ReasonGracePeriod, message: "grace"}, sent{gone}},
+		"Machine already deleted":   {metrics.DrainTimedOut, wait{reason: v1beta1.ReasonMachineDeleting, message: "deleting"}, nil},
+		"drained":                   {metrics.Drained, wait{reason: v1beta1.ReasonDraining, message: "pods left: 2"}, nil},
+		"without a drain":           {"", wait{reason: v1beta1.ReasonGracePeriod}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, time.Hour)
-			s.set(v1alpha1.ConditionShuttingDown, yes(tt.last.reason, tt.last.message))
+			s.set(v1beta1.ConditionShuttingDown, yes(tt.last.reason, tt.last.message))
 			counted, err := metrics.New(prometheus.NewRegistry(), time.Now)
 			require.NoError(t, err)
 			var events sent
@@ -212,9 +212,9 @@ func TestReportDrain_ReportsTimeoutOnce(t *testing.T) {
 // status.
 func TestStatus_TruncatesMessage(t *testing.T) {
 	s := shuttingDown(t, 0)
-	s.waiting = wait{reason: v1alpha1.ReasonDraining, message: "x" + strings.Repeat("é", 50_000)}
+	s.waiting = wait{reason: v1beta1.ReasonDraining, message: "x" + strings.Repeat("é", 50_000)}
 	s.show()
-	for _, message := range []string{s.sm.Status.Message, s.condition(v1alpha1.ConditionShuttingDown).message} {
+	for _, message := range []string{s.sm.Status.Message, s.condition(v1beta1.ConditionShuttingDown).message} {
 		require.Len(t, message, messageLimit-1)
 		require.NotContains(t, message, "\uFFFD")
 	}

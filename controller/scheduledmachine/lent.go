@@ -7,7 +7,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
@@ -67,7 +67,7 @@ func (r *Reconciler) markNode(ctx context.Context, s *scope) (wait, error) {
 	if !unmarked && s.node.Unclaimed == "" {
 		return wait{}, nil
 	}
-	patch := childcluster.NodePatch{Annotations: map[string]any{v1alpha1.LentToAnnotation: s.lentTo(), v1alpha1.UnclaimedAnnotation: nil}}
+	patch := childcluster.NodePatch{Annotations: map[string]any{v1beta1.LentToAnnotation: s.lentTo(), v1beta1.UnclaimedAnnotation: nil}}
 	if s.node.Unclaimed == childcluster.UnclaimedCordoned {
 		if !stays {
 			return wait{}, nil

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // row is what happens in a state, and how the status shows it.
 type row struct {
-	phase v1alpha1.Phase
+	phase v1beta1.Phase
 	// reason is that of the condition Ready. If it is empty, Ready repeats the first of MachineReady
 	// and NodeTainted that is not True.
 	reason string
@@ -22,33 +22,33 @@ type row struct {
 // in decide.
 func (r *Reconciler) lifecycle() map[state]row {
 	return map[state]row{
-		closed:        {v1alpha1.PhaseInactive, v1alpha1.ReasonOutOfSchedule, nil},
-		disabled:      {v1alpha1.PhaseDisabled, v1alpha1.ReasonScheduleDisabled, []step{awaitEnabled}},
-		heldOut:       {v1alpha1.PhaseDisabled, v1alpha1.ReasonEmergencyReclaim, []step{awaitRelease}},
-		terminated:    {v1alpha1.PhaseTerminated, v1alpha1.ReasonKillSwitch, []step{awaitKillSwitch}},
-		waitingToJoin: {v1alpha1.PhasePending, v1alpha1.ReasonPending, []step{awaitPermission, r.awaitTurn, r.createMachine}},
-		joining: {v1alpha1.PhasePending, "", []step{
+		closed:        {v1beta1.PhaseInactive, v1beta1.ReasonOutOfSchedule, nil},
+		disabled:      {v1beta1.PhaseDisabled, v1beta1.ReasonScheduleDisabled, []step{awaitEnabled}},
+		heldOut:       {v1beta1.PhaseDisabled, v1beta1.ReasonEmergencyReclaim, []step{awaitRelease}},
+		terminated:    {v1beta1.PhaseTerminated, v1beta1.ReasonKillSwitch, []step{awaitKillSwitch}},
+		waitingToJoin: {v1beta1.PhasePending, v1beta1.ReasonPending, []step{awaitPermission, r.awaitTurn, r.createMachine}},
+		joining: {v1beta1.PhasePending, "", []step{
 			awaitResume("its Machine is kept, and the provider may still join the host"), cancelShutdown, r.deleteAbandonedMachine,
 			r.deleteOutdatedMachine, r.deleteMachineOfOtherHost, r.followJoin, reportHealth, r.replaceBrokenMachine,
 		}},
-		lent: {v1alpha1.PhaseActive, "", []step{
+		lent: {v1beta1.PhaseActive, "", []step{
 			awaitResume("its Node is not changed"), cancelShutdown, r.applyTaints, r.replaceMovedMachine, reportHealth, r.replaceBrokenMachine, awaitAgent,
 		}},
-		unready: {v1alpha1.PhasePending, "", []step{
+		unready: {v1beta1.PhasePending, "", []step{
 			awaitResume("the machine is not replaced"), cancelShutdown, r.deleteAbandonedMachine, watchSilence, reportHealth, r.replaceBrokenMachine,
 		}},
-		silent: {v1alpha1.PhasePending, "", []step{
+		silent: {v1beta1.PhasePending, "", []step{
 			awaitResume("its pods are not released"), r.deleteAbandonedMachine, r.releaseSilentHost, reportHealth, r.replaceBrokenMachine,
 		}},
-		leaving: {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{
+		leaving: {v1beta1.PhaseShuttingDown, v1beta1.ReasonShuttingDown, []step{
 			awaitResume("the machine is not removed"), recordShutdown, r.releasePods, r.awaitGrace, r.drain, r.enforceDrain, awaitVolumes,
 			awaitBootstrapData, r.awaitHost, markRemainingPods, r.deleteMachine,
 		}},
-		deleting:    {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{r.enforceDrain, r.awaitDeletion}},
-		rejoining:   {v1alpha1.PhasePending, "", []step{r.awaitPreviousMachine}},
-		finalizing:  {v1alpha1.PhaseShuttingDown, v1alpha1.ReasonShuttingDown, []step{r.finalize}},
-		terminating: {v1alpha1.PhaseEmergencyRemove, v1alpha1.ReasonEmergencyRemove, []step{leaveToEmergency}},
-		stalled:     {phase: v1alpha1.PhaseError}, // Ready has the reason of the Fault
+		deleting:    {v1beta1.PhaseShuttingDown, v1beta1.ReasonShuttingDown, []step{r.enforceDrain, r.awaitDeletion}},
+		rejoining:   {v1beta1.PhasePending, "", []step{r.awaitPreviousMachine}},
+		finalizing:  {v1beta1.PhaseShuttingDown, v1beta1.ReasonShuttingDown, []step{r.finalize}},
+		terminating: {v1beta1.PhaseEmergencyRemove, v1beta1.ReasonEmergencyRemove, []step{leaveToEmergency}},
+		stalled:     {phase: v1beta1.PhaseError}, // Ready has the reason of the Fault
 	}
 }
 

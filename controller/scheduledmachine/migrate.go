@@ -9,7 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -26,14 +26,14 @@ func (r *Reconciler) migrate(ctx context.Context, s *scope) (wait, error) {
 	}
 	ctrl.LoggerFrom(ctx).Error(err, "Migrating a Machine of FINOS' Rust implementation failed")
 	if !apierrors.IsConflict(err) {
-		s.confirm(v1alpha1.ConditionNotBroughtOver, v1alpha1.ReasonRefused,
+		s.confirm(v1beta1.ConditionNotBroughtOver, v1beta1.ReasonRefused,
 			err.Error()+". Until the migration succeeds, Cluster API may drain the Machine itself, and `kubectl delete cluster` hangs")
 	}
 	return wait{until: s.after(faultRetryInterval)}, nil
 }
 
 func (r *Reconciler) migrateAll(ctx context.Context, s *scope) error {
-	for _, find := range []func(*v1alpha1.ScheduledMachine, *unstructured.Unstructured) (*unstructured.Unstructured, error){capi.BootstrapOf, capi.InfrastructureOf} {
+	for _, find := range []func(*v1beta1.ScheduledMachine, *unstructured.Unstructured) (*unstructured.Unstructured, error){capi.BootstrapOf, capi.InfrastructureOf} {
 		object, err := find(s.sm, s.machine)
 		if err != nil {
 			continue // the kind is unknown; migrate at least the Machine
@@ -67,7 +67,7 @@ func (r *Reconciler) rejectOtherName(ctx context.Context, s *scope) error {
 	}
 	for i := range all {
 		if name := all[i].GetName(); name != s.sm.Name && capi.FromRust(&all[i], s.sm) {
-			return &Fault{Reason: v1alpha1.ReasonOtherName, Message: fmt.Sprintf("Machine %s was created for this ScheduledMachine by FINOS' Rust implementation, under another name. "+
+			return &Fault{Reason: v1beta1.ReasonOtherName, Message: fmt.Sprintf("Machine %s was created for this ScheduledMachine by FINOS' Rust implementation, under another name. "+
 				"It neither follows the schedule nor can be reclaimed. To replace it: kubectl -n %s delete machine %s", name, s.sm.Namespace, name)}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -79,7 +79,7 @@ func TestMigrate_FailureSetsCondition(t *testing.T) {
 			require.Equal(t, !tt.over, metav1.GetControllerOf(s.machine) != nil)
 			require.True(t, capi.OwnedBy(s.machine, s.sm))
 			require.Equal(t, tt.over, result.until.IsZero())
-			condition := meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionNotBroughtOver)
+			condition := meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionNotBroughtOver)
 			require.Equal(t, tt.says != "", condition != nil)
 			if condition != nil {
 				require.Contains(t, condition.Message, tt.says)
@@ -107,7 +107,7 @@ func TestReconcile_CreatesNoSecondMachine(t *testing.T) {
 				return
 			}
 			s.fault = err
-			require.Equal(t, v1alpha1.ReasonOtherName, s.faultReason())
+			require.Equal(t, v1beta1.ReasonOtherName, s.faultReason())
 			require.ErrorContains(t, err, "kubectl -n team-a delete machine ws-1-machine")
 		})
 	}

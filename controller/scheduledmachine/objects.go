@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -31,18 +31,18 @@ const deletionCheckInterval = 5 * time.Second
 func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) {
 	bootstrap, err := capi.BootstrapSkipping(s.sm, skippedChecks(ctx, s))
 	if err != nil {
-		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidSpec, Message: err.Error()}
+		return wait{}, &Fault{Reason: v1beta1.ReasonInvalidSpec, Message: err.Error()}
 	}
 	infrastructure, err := capi.Infrastructure(s.sm)
 	if err != nil {
-		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidSpec, Message: err.Error()}
+		return wait{}, &Fault{Reason: v1beta1.ReasonInvalidSpec, Message: err.Error()}
 	}
 	capi.RecordSpec(bootstrap)
 	capi.RecordSpec(infrastructure)
 	machine := capi.Machine(s.sm)
 	record := labels.Set{
-		v1alpha1.AddressAnnotation: loginAddress(infrastructure), v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm),
-		v1alpha1.HostKeyAnnotation: s.host.Proven.String(), v1alpha1.KubeletPortAnnotation: hostprobe.KubeletPort(s.sm),
+		v1beta1.AddressAnnotation: loginAddress(infrastructure), v1beta1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm),
+		v1beta1.HostKeyAnnotation: s.host.Proven.String(), v1beta1.KubeletPortAnnotation: hostprobe.KubeletPort(s.sm),
 	}
 	for _, name := range capi.UnhashedAnnotations() {
 		if value, found := bootstrap.GetAnnotations()[name]; found {
@@ -71,7 +71,7 @@ func (r *Reconciler) ensure(ctx context.Context, s *scope, object *unstructured.
 		return "", nil
 	}
 	if meta.IsNoMatchError(err) || isUnserved(err) {
-		return "", &Fault{Reason: v1alpha1.ReasonKindNotServed, Message: "the management cluster does not serve " +
+		return "", &Fault{Reason: v1beta1.ReasonKindNotServed, Message: "the management cluster does not serve " +
 			object.GroupVersionKind().String() + "; install its provider or correct apiVersion and kind"}
 	}
 	if refused(err) {
@@ -118,7 +118,7 @@ func (r *Reconciler) keepOrReplace(ctx context.Context, s *scope, there, object 
 // removes it and force-deletes the Machine, the object is released although k0s may be running.
 func (r *Reconciler) releaseUnused(ctx context.Context, s *scope, there *unstructured.Unstructured) (released bool, err error) {
 	object := there.DeepCopy()
-	leftOver := there.GetDeletionTimestamp() != nil && there.GetLabels()[v1alpha1.ScheduledMachineLabel] == s.sm.Name
+	leftOver := there.GetDeletionTimestamp() != nil && there.GetLabels()[v1beta1.ScheduledMachineLabel] == s.sm.Name
 	if !leftOver || !k0smotron.IsUnused(there) || !controllerutil.RemoveFinalizer(object, k0smotron.Finalizer) {
 		return false, nil
 	}
@@ -162,7 +162,7 @@ func (r *Reconciler) replace(ctx context.Context, s *scope, there, object *unstr
 	ctrl.LoggerFrom(ctx).Info("Replacing an object of an earlier template or Machine", "kind", object.GetKind())
 	err = r.Client.Delete(ctx, there, client.Preconditions{UID: &uid, ResourceVersion: &version})
 	if refused(err) {
-		return "", &Fault{Reason: v1alpha1.ReasonRefused, Message: fmt.Sprintf("replacing %s %s: %v", object.GetKind(), object.GetName(), err)}
+		return "", &Fault{Reason: v1beta1.ReasonRefused, Message: fmt.Sprintf("replacing %s %s: %v", object.GetKind(), object.GetName(), err)}
 	}
 	if client.IgnoreNotFound(err) != nil {
 		return "", fmt.Errorf("replacing %s %s: %w", object.GetKind(), object.GetName(), err)

@@ -15,7 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -78,7 +78,7 @@ func (k *fakeClient) Delete(_ context.Context, _ client.Object, options ...clien
 func newScopeWithTemplate(t *testing.T, spec string) (*scope, *unstructured.Unstructured) {
 	t.Helper()
 	s := shuttingDown(t, 0)
-	s.sm.Spec.BootstrapSpec = v1alpha1.ObjectTemplate{
+	s.sm.Spec.BootstrapSpec = v1beta1.ObjectTemplate{
 		APIVersion: "bootstrap.cluster.x-k8s.io/v1beta1", Kind: "K0sWorkerConfig", Spec: runtime.RawExtension{Raw: []byte(spec)},
 	}
 	object, err := capi.Bootstrap(s.sm)
@@ -98,7 +98,7 @@ func TestEnsure_ReplacesObjectOfEarlierTemplate(t *testing.T) {
 		"template unchanged": {`{"version":"1"}`, func(*fakeClient, *unstructured.Unstructured) {}, "old", true, nil},
 		"edited by hand":     {`{"version":"1"}`, func(_ *fakeClient, u *unstructured.Unstructured) { u.Object["spec"] = map[string]any{} }, "old", true, nil},
 		"created by an earlier version, without hash": {`{"version":"2"}`, func(_ *fakeClient, u *unstructured.Unstructured) {
-			u.SetAnnotations(map[string]string{v1alpha1.OwnerUIDAnnotation: "sm-1"})
+			u.SetAnnotations(map[string]string{v1beta1.OwnerUIDAnnotation: "sm-1"})
 		}, "old", true, nil},
 		"belongs to another owner": {`{"version":"2"}`, func(_ *fakeClient, u *unstructured.Unstructured) { u.SetAnnotations(nil) }, "old", false, func(err error) bool {
 			return err != nil && !retry(err)
@@ -169,7 +169,7 @@ func TestRefused_IsFault(t *testing.T) {
 			require.ErrorContains(t, err, tt.err.Error())
 			require.Equal(t, tt.fault, !retry(err))
 			if s.fault = err; tt.fault {
-				require.Equal(t, v1alpha1.ReasonRefused, s.faultReason())
+				require.Equal(t, v1beta1.ReasonRefused, s.faultReason())
 			}
 		})
 	}

@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -17,7 +17,7 @@ func (s *scope) state() state { return decide(s.facts()) }
 // was Ready counts as Ready.
 func (s *scope) facts() facts {
 	status := &s.sm.Status
-	wasReady := s.child == nil && status.NodeRef != nil && s.before.Status.Phase == v1alpha1.PhaseActive
+	wasReady := s.child == nil && status.NodeRef != nil && s.before.Status.Phase == v1beta1.PhaseActive
 	f := facts{
 		deleted: s.deleted(), killSwitch: s.sm.Spec.KillSwitch, heldOut: status.Reclaim.Holds(), disabled: !s.sm.Spec.IsEnabled(),
 		open: status.InSchedule, fault: s.fault != nil, replacing: s.replacing(), clusterDeleted: s.clusterDeleted(),
@@ -83,13 +83,13 @@ func (r *Reconciler) readRestoredMachine(ctx context.Context, s *scope, machine 
 	if err != nil || s.machine != nil || s.deleted() {
 		return err
 	}
-	return &Fault{Reason: v1alpha1.ReasonNameTaken, Message: fmt.Sprintf("Machine %s was created for an earlier ScheduledMachine with this name, "+
+	return &Fault{Reason: v1beta1.ReasonNameTaken, Message: fmt.Sprintf("Machine %s was created for an earlier ScheduledMachine with this name, "+
 		"but its bootstrap or infrastructure object was not. Deleting the Machine also deletes those objects and resets their host, "+
 		"so ask the person who created them. To replace it: kubectl -n %s delete machine %s", s.sm.Name, s.sm.Namespace, s.sm.Name)}
 }
 
-func foreign(kind string, sm *v1alpha1.ScheduledMachine) error {
-	return &Fault{Reason: v1alpha1.ReasonNameTaken, Message: fmt.Sprintf(
+func foreign(kind string, sm *v1beta1.ScheduledMachine) error {
+	return &Fault{Reason: v1beta1.ReasonNameTaken, Message: fmt.Sprintf(
 		"%s %s exists and does not belong to this ScheduledMachine; if it is for another host, recreate the ScheduledMachine under another name. "+
 			"Deleting that %[1]s can remove a host from its cluster and reset that host. See docs/on-call.md#nametaken", kind, key(sm))}
 }
@@ -104,7 +104,7 @@ func (r *Reconciler) readNode(ctx context.Context, s *scope) (_ wait, err error)
 			return wait{}, err
 		}
 	}
-	s.setWhileTrue(v1alpha1.ConditionNodeIdentityMismatch, s.identity.Mismatch != "", v1alpha1.ReasonNodeNotOurs, s.identity.Mismatch)
+	s.setWhileTrue(v1beta1.ConditionNodeIdentityMismatch, s.identity.Mismatch != "", v1beta1.ReasonNodeNotOurs, s.identity.Mismatch)
 	name, seen := s.identity.Mapped, s.sm.Status.NodeRef
 	s.sm.Status.NodeRef = nil
 	if name == "" {
@@ -122,13 +122,13 @@ func (r *Reconciler) readNode(ctx context.Context, s *scope) (_ wait, err error)
 		return wait{}, err
 	}
 	s.node = node
-	s.sm.Status.NodeRef = &v1alpha1.NodeReference{Name: name, UID: node.UID}
+	s.sm.Status.NodeRef = &v1beta1.NodeReference{Name: name, UID: node.UID}
 	if seen != nil { // defaults of the API server; without them the status would always differ
 		s.sm.Status.NodeRef.APIVersion, s.sm.Status.NodeRef.Kind = seen.APIVersion, seen.Kind
 	}
 	s.sm.Status.ProviderID = node.ProviderID
 	if id := node.MachineID; id != "" && name != s.sm.Name {
-		s.sm.Status.LastHost = &v1alpha1.HostIdentity{NodeName: name, MachineID: id}
+		s.sm.Status.LastHost = &v1beta1.HostIdentity{NodeName: name, MachineID: id}
 	}
 	return wait{}, nil
 }

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
 
@@ -34,20 +34,20 @@ const selfCleanDelay = 3 * time.Minute
 // and then until it is clean. The next join cleans the host, too.
 func (r *Reconciler) checkHostClean(ctx context.Context, s *scope) (wait, error) {
 	conditions := &s.sm.Status.Conditions
-	was := meta.FindStatusCondition(*conditions, v1alpha1.ConditionHostNotClean)
+	was := meta.FindStatusCondition(*conditions, v1beta1.ConditionHostNotClean)
 	if inDoubt := was != nil || s.hostHasLeft(); s.machine != nil || s.deleted() || !inDoubt {
-		meta.RemoveStatusCondition(conditions, v1alpha1.ConditionHostNotClean)
+		meta.RemoveStatusCondition(conditions, v1beta1.ConditionHostNotClean)
 		return wait{}, nil
 	}
 	s.sm.Status.LastKubeletPort = cmp.Or(s.sm.Status.LastKubeletPort, hostprobe.KubeletPort(s.sm)) // for a loan without a record
 	reason, message := r.Hosts.NotClean(ctx, s.sm)
 	if reason == "" {
-		cleanedItself := was != nil && was.Reason == v1alpha1.ReasonHostCleansUp && s.reached(was.LastTransitionTime.Add(selfCleanDelay))
+		cleanedItself := was != nil && was.Reason == v1beta1.ReasonHostCleansUp && s.reached(was.LastTransitionTime.Add(selfCleanDelay))
 		if was == nil || cleanedItself {
-			meta.RemoveStatusCondition(conditions, v1alpha1.ConditionHostNotClean)
+			meta.RemoveStatusCondition(conditions, v1beta1.ConditionHostNotClean)
 			return wait{}, nil
 		}
-		reason, message = v1alpha1.ReasonHostCleansUp, "The clean-up of the host was not complete; the host is considered clean after three minutes without a sign of k0s"
+		reason, message = v1beta1.ReasonHostCleansUp, "The clean-up of the host was not complete; the host is considered clean after three minutes without a sign of k0s"
 	}
 	hostprobe.SetNotClean(s.sm, reason, message, s.now)
 	return wait{until: s.after(hostprobe.Interval)}, nil
@@ -55,7 +55,7 @@ func (r *Reconciler) checkHostClean(ctx context.Context, s *scope) (wait, error)
 
 // hostHasLeft is hadJoined, unless a user has abandoned that Machine.
 func (s *scope) hostHasLeft() bool {
-	return s.hadJoined() && s.sm.Annotations[v1alpha1.AbandonAnnotation] != string(s.before.Status.MachineRef.UID)
+	return s.hadJoined() && s.sm.Annotations[v1beta1.AbandonAnnotation] != string(s.before.Status.MachineRef.UID)
 }
 
 // hadJoined reports whether the last status had a Machine whose host had joined.
@@ -70,8 +70,8 @@ func (s *scope) hadJoined() bool {
 
 // unlessHostNotClean keeps the condition Ready False until the host is clean.
 func (s *scope) unlessHostNotClean(ready verdict) verdict {
-	if unclean := s.condition(v1alpha1.ConditionHostNotClean); unclean.status == metav1.ConditionTrue && ready.status == metav1.ConditionTrue {
-		return no(v1alpha1.ReasonHostNotClean, unclean.message)
+	if unclean := s.condition(v1beta1.ConditionHostNotClean); unclean.status == metav1.ConditionTrue && ready.status == metav1.ConditionTrue {
+		return no(v1beta1.ReasonHostNotClean, unclean.message)
 	}
 	return ready
 }

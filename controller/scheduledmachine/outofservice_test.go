@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/utils/ptr"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/internal/times"
@@ -16,11 +16,11 @@ import (
 // A typing error in the time zone, which the API server cannot check, while the machine is held out
 // after a reclaim.
 func TestHold_ReportsInvalidSchedule(t *testing.T) {
-	d := newFixture(t, reclaimed(monday, ptr.To(monday.Add(12*time.Hour))), func(sm *v1alpha1.ScheduledMachine) {
+	d := newFixture(t, reclaimed(monday, ptr.To(monday.Add(12*time.Hour))), func(sm *v1beta1.ScheduledMachine) {
 		sm.Spec.Schedule.Timezone = "Europe/Zurihc"
 	})
 	d.reconcile()
-	require.Equal(t, v1alpha1.PhaseError, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhaseError, d.stored().Status.Phase)
 	require.Contains(t, d.stored().Status.Message, "Europe/Zurihc")
 }
 
@@ -45,7 +45,7 @@ func TestCancelShutdown_WaitsForConnection(t *testing.T) {
 		children.Connect(childcluster.Key(d.stored()), d.child, d.child)
 		d.power(true)
 		d.reconcileUntilStable()
-		require.Equal(t, v1alpha1.PhaseActive, d.stored().Status.Phase)
+		require.Equal(t, v1beta1.PhaseActive, d.stored().Status.Phase)
 		require.False(t, childcluster.NodeOf(d.node()).OutOfService, "cordoned by an administrator: %t", cordoned)
 	}
 }
@@ -60,7 +60,7 @@ func TestCancelShutdown_ReturnsNodeOfCancelledKillSwitch(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, drain.TakeOutOfService(t.Context(), connection, childcluster.NodeOf(d.node()), false))
 	sm := d.stored()
-	sm.Status.Shutdown = &v1alpha1.ShutdownStatus{MachineUID: d.machine().GetUID(), StartedAt: times.Micro(d.now), CordonedNodeUID: d.node().UID}
+	sm.Status.Shutdown = &v1beta1.ShutdownStatus{MachineUID: d.machine().GetUID(), StartedAt: times.Micro(d.now), CordonedNodeUID: d.node().UID}
 	require.NoError(t, d.management.Status().Update(t.Context(), sm))
 	children := childcluster.Fake{Cache: d.reconciler.Children}
 	children.Disconnect(childcluster.Key(d.stored()))

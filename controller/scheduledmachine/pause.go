@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -14,7 +14,7 @@ func awaitResume(consequence string) step {
 		if !s.paused() {
 			return wait{}, nil
 		}
-		return wait{reason: v1alpha1.ReasonPaused, message: s.pausedMessage(consequence)}, nil
+		return wait{reason: v1beta1.ReasonPaused, message: s.pausedMessage(consequence)}, nil
 	}
 }
 

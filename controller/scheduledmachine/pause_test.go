@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/internal/times"
 )
@@ -29,9 +29,9 @@ func (d *fixture) awaitsResume() {
 	d.reconcileUntilStable()
 	require.Nil(d.t, d.machine().GetDeletionTimestamp())
 	require.Equal(d.t, cordoned, d.node().Spec.Unschedulable)
-	require.Equal(d.t, v1alpha1.PhaseShuttingDown, d.stored().Status.Phase)
-	waiting := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionShuttingDown)
-	require.Equal(d.t, v1alpha1.ReasonPaused, waiting.Reason)
+	require.Equal(d.t, v1beta1.PhaseShuttingDown, d.stored().Status.Phase)
+	waiting := meta.FindStatusCondition(d.stored().Status.Conditions, v1beta1.ConditionShuttingDown)
+	require.Equal(d.t, v1beta1.ReasonPaused, waiting.Reason)
 	require.Equal(d.t, "Cluster child is paused, so the machine is not removed. "+capi.Resume, waiting.Message)
 }
 
@@ -40,7 +40,7 @@ func TestPause_NoMachineIsCreated(t *testing.T) {
 	d.pause(true)
 	d.reconcileUntilStable()
 	require.Nil(t, d.machine())
-	require.Equal(t, v1alpha1.PhasePending, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhasePending, d.stored().Status.Phase)
 	require.Equal(t, "Cluster child is paused, so no machine is created. "+capi.Resume, d.stored().Status.Message)
 	d.pause(false)
 	d.reconcile()
@@ -48,7 +48,7 @@ func TestPause_NoMachineIsCreated(t *testing.T) {
 }
 
 func TestPause_MachineStaysAfterScheduleEnds(t *testing.T) {
-	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.GracefulShutdownTimeout = "0s" })
+	d := newFixture(t, func(sm *v1beta1.ScheduledMachine) { sm.Spec.GracefulShutdownTimeout = "0s" })
 	d.reconcile()
 	d.join()
 	d.pause(true)
@@ -61,7 +61,7 @@ func TestPause_MachineStaysAfterScheduleEnds(t *testing.T) {
 	d.reconcileUntilStable()
 	require.Nil(t, d.machine())
 	require.True(t, d.node().Spec.Unschedulable)
-	require.Equal(t, v1alpha1.PhaseInactive, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhaseInactive, d.stored().Status.Phase)
 }
 
 func TestPause_MachineStaysAfterDeletion(t *testing.T) {
@@ -76,7 +76,7 @@ func TestPause_MachineStaysAfterDeletion(t *testing.T) {
 // Otherwise a pause that is longer than spec.nodeDrainTimeout would end the drain, and the
 // remaining pods would be killed with the host.
 func TestPause_RestartsTimeouts(t *testing.T) {
-	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) {
+	d := newFixture(t, func(sm *v1beta1.ScheduledMachine) {
 		sm.Spec.GracefulShutdownTimeout, sm.Spec.NodeDrainTimeout = "5m", "5m"
 	})
 	d.reconcile()
@@ -101,12 +101,12 @@ func TestPause_TaintsAreNotChanged(t *testing.T) {
 	d.join()
 	d.pause(true)
 	sm := d.stored()
-	sm.Spec.NodeTaints = []v1alpha1.NodeTaint{{Key: "lent", Effect: "NoSchedule"}}
+	sm.Spec.NodeTaints = []v1beta1.NodeTaint{{Key: "lent", Effect: "NoSchedule"}}
 	require.NoError(t, d.management.Update(t.Context(), sm))
 	d.reconcileUntilStable()
 	require.Empty(t, d.node().Spec.Taints)
-	tainted := meta.FindStatusCondition(d.stored().Status.Conditions, v1alpha1.ConditionNodeTainted)
-	require.Equal(t, v1alpha1.ReasonPaused, tainted.Reason)
+	tainted := meta.FindStatusCondition(d.stored().Status.Conditions, v1beta1.ConditionNodeTainted)
+	require.Equal(t, v1beta1.ReasonPaused, tainted.Reason)
 	d.pause(false)
 	d.reconcileUntilStable()
 	require.Len(t, d.node().Spec.Taints, 1)
@@ -118,16 +118,16 @@ func TestPause_JoinIsLeftToTheProvider(t *testing.T) {
 	d.refuse(75)
 	d.pause(true)
 	d.reconcileUntilStable()
-	require.Empty(t, d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
+	require.Empty(t, d.remoteMachine().GetAnnotations()[v1beta1.JoinAttemptAnnotation])
 	require.Nil(t, d.machine().GetDeletionTimestamp())
 	require.Contains(t, d.stored().Status.Message, "the provider may still join the host")
 	d.pause(false)
 	d.reconcileUntilStable()
-	require.NotEmpty(t, d.remoteMachine().GetAnnotations()[v1alpha1.JoinAttemptAnnotation])
+	require.NotEmpty(t, d.remoteMachine().GetAnnotations()[v1beta1.JoinAttemptAnnotation])
 }
 
 func TestPause_ByAnnotationOfScheduledMachine(t *testing.T) {
-	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) {
+	d := newFixture(t, func(sm *v1beta1.ScheduledMachine) {
 		sm.Annotations = map[string]string{"cluster.x-k8s.io/paused": ""}
 	})
 	d.reconcileUntilStable()

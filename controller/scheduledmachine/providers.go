@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 )
 
@@ -57,7 +57,7 @@ func (r *Reconciler) watchProviders(ctx context.Context, queue queueing.Queue) e
 	defer r.Providers.mu.Unlock()
 	r.Providers.watches = map[schema.GroupVersionKind]cache.Informer{}
 	r.Providers.changed = func(kind string, provider any) {
-		var all v1alpha1.ScheduledMachineList
+		var all v1beta1.ScheduledMachineList
 		name, err := toolscache.DeletionHandlingObjectToName(provider)
 		if err == nil {
 			err = r.Client.List(ctx, &all, client.InNamespace(name.Namespace), client.UnsafeDisableDeepCopy)

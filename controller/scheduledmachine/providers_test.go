@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 type oneInformer struct {
@@ -34,8 +34,8 @@ func (o *oneInformer) AddEventHandler(h toolscache.ResourceEventHandler) (toolsc
 func (o *oneInformer) HasSynced() bool { return true }
 
 func TestProviders_EnqueueReferringMachines(t *testing.T) {
-	r := newFixture(t, func(sm *v1alpha1.ScheduledMachine) {
-		sm.Spec.Schedule = v1alpha1.Schedule{Kind: "Price", Name: "power"}
+	r := newFixture(t, func(sm *v1beta1.ScheduledMachine) {
+		sm.Spec.Schedule = v1beta1.Schedule{Kind: "Price", Name: "power"}
 	}).reconciler
 	informer := &oneInformer{}
 	r.Providers.Informers = informer

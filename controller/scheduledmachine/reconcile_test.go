@@ -16,7 +16,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/fleet"
@@ -44,17 +44,17 @@ type fixture struct {
 // monday is 20:00 in Zurich, when the schedule is open.
 var monday = time.Date(2026, 4, 20, 18, 0, 0, 0, time.UTC)
 
-func newFixture(t *testing.T, changes ...func(*v1alpha1.ScheduledMachine)) *fixture {
+func newFixture(t *testing.T, changes ...func(*v1beta1.ScheduledMachine)) *fixture {
 	t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
-	sm.Namespace, sm.Name, sm.UID, sm.Finalizers = "team-a", "ws-1", "sm-1", []string{v1alpha1.Finalizer}
+	sm := &v1beta1.ScheduledMachine{}
+	sm.Namespace, sm.Name, sm.UID, sm.Finalizers = "team-a", "ws-1", "sm-1", []string{v1beta1.Finalizer}
 	sm.Spec.ClusterName, sm.Spec.KillIfCommands = "child", []string{"idea"}
-	sm.Spec.HostIsolation = v1alpha1.HostIsolationNone // test/scenarios covers what the other levels need
-	sm.Spec.Schedule = v1alpha1.Schedule{DaysOfWeek: []string{"mon-fri"}, HoursOfDay: []string{"19-6"}, Timezone: "Europe/Zurich"}
-	sm.Spec.BootstrapSpec = v1alpha1.ObjectTemplate{
+	sm.Spec.HostIsolation = v1beta1.HostIsolationNone // test/scenarios covers what the other levels need
+	sm.Spec.Schedule = v1beta1.Schedule{DaysOfWeek: []string{"mon-fri"}, HoursOfDay: []string{"19-6"}, Timezone: "Europe/Zurich"}
+	sm.Spec.BootstrapSpec = v1beta1.ObjectTemplate{
 		APIVersion: "bootstrap.cluster.x-k8s.io/v1beta1", Kind: "K0sWorkerConfig", Spec: runtime.RawExtension{Raw: []byte(`{"version":"v1"}`)},
 	}
-	sm.Spec.InfrastructureSpec = v1alpha1.ObjectTemplate{
+	sm.Spec.InfrastructureSpec = v1beta1.ObjectTemplate{
 		APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine", Spec: runtime.RawExtension{Raw: []byte(`{"address":"10.0.0.1"}`)},
 	}
 	for _, change := range changes {
@@ -90,9 +90,9 @@ func (d *fixture) reconcile() ctrl.Result {
 	return result
 }
 
-func (d *fixture) stored() *v1alpha1.ScheduledMachine {
+func (d *fixture) stored() *v1beta1.ScheduledMachine {
 	d.t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(d.t, d.management.Get(d.t.Context(), d.name, sm))
 	return sm
 }
@@ -108,7 +108,7 @@ func TestReconcile_CreatesMachineInSchedule(t *testing.T) {
 	d := newFixture(t)
 	d.reconcile()
 	require.NotNil(t, d.machine())
-	require.Equal(t, v1alpha1.PhasePending, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhasePending, d.stored().Status.Phase)
 	d.reconcile()
 	writes := len(d.writes)
 	d.reconcile()
@@ -116,11 +116,11 @@ func TestReconcile_CreatesMachineInSchedule(t *testing.T) {
 }
 
 func TestReconcile_CreatesNothingOutsideSchedule(t *testing.T) {
-	for name, change := range map[string]func(*v1alpha1.ScheduledMachine){
-		"at noon":     func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"9-12"} },
-		"disabled":    func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
-		"kill switch": func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true },
-		"no Cluster":  func(sm *v1alpha1.ScheduledMachine) { sm.Spec.ClusterName = "gone" },
+	for name, change := range map[string]func(*v1beta1.ScheduledMachine){
+		"at noon":     func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"9-12"} },
+		"disabled":    func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
+		"kill switch": func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillSwitch = true },
+		"no Cluster":  func(sm *v1beta1.ScheduledMachine) { sm.Spec.ClusterName = "gone" },
 		"held":        reclaimed(monday.Add(-time.Hour), ptr.To(monday.Add(time.Hour))),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -133,9 +133,9 @@ func TestReconcile_CreatesNothingOutsideSchedule(t *testing.T) {
 
 // A second writer of the status would cause a conflict in each step of a removal.
 func TestReconcile_WritesNothingDuringRemoval(t *testing.T) {
-	for name, change := range map[string]func(*v1alpha1.ScheduledMachine){
-		"reclaim":     func(sm *v1alpha1.ScheduledMachine) { sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "x"} },
-		"kill switch": func(sm *v1alpha1.ScheduledMachine) { sm.Status.Termination = &v1alpha1.Removal{MachineUID: "m"} },
+	for name, change := range map[string]func(*v1beta1.ScheduledMachine){
+		"reclaim":     func(sm *v1beta1.ScheduledMachine) { sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x"} },
+		"kill switch": func(sm *v1beta1.ScheduledMachine) { sm.Status.Termination = &v1beta1.Removal{MachineUID: "m"} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newFixture(t, change)
@@ -146,10 +146,10 @@ func TestReconcile_WritesNothingDuringRemoval(t *testing.T) {
 }
 
 // reclaimed adds a completed reclaim to the status.
-func reclaimed(at time.Time, returns *time.Time) func(*v1alpha1.ScheduledMachine) {
-	return func(sm *v1alpha1.ScheduledMachine) {
+func reclaimed(at time.Time, returns *time.Time) func(*v1beta1.ScheduledMachine) {
+	return func(sm *v1beta1.ScheduledMachine) {
 		gone := times.Micro(at)
-		sm.Status.Reclaim = &v1alpha1.ReclaimStatus{ID: "r-1", Reason: "process-match: idea", Removal: v1alpha1.Removal{ObservedAt: gone, MachineGoneAt: &gone}}
+		sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "r-1", Reason: "process-match: idea", Removal: v1beta1.Removal{ObservedAt: gone, MachineGoneAt: &gone}}
 		if returns != nil {
 			sm.Status.Reclaim.ReturnsAt = ptr.To(metav1.NewTime(*returns))
 		}
@@ -161,7 +161,7 @@ func TestHold_EndsAfterReturnAfter(t *testing.T) {
 	result := d.reconcile()
 	require.Positive(t, result.RequeueAfter)
 	status := d.stored().Status
-	require.Equal(t, v1alpha1.PhaseDisabled, status.Phase)
+	require.Equal(t, v1beta1.PhaseDisabled, status.Phase)
 	require.Equal(t, "Reclaimed: idea was started on the host. Rejoins on Tuesday at 19:00 CEST if idea is not running", status.Message)
 	require.Nil(t, d.machine())
 
@@ -190,14 +190,14 @@ func recorded(recorder *events.FakeRecorder) []string {
 }
 
 func TestHold_WaitsForRelease(t *testing.T) {
-	d := newFixture(t, reclaimed(monday, nil), func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.Hold })
+	d := newFixture(t, reclaimed(monday, nil), func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.Hold })
 	d.now = monday.Add(28 * 24 * time.Hour)
 	d.reconcile()
 	require.Contains(t, d.stored().Status.Message, "kubectl -n team-a annotate --overwrite sm ws-1 5spot.finos.org/release=r-1")
 	require.Nil(t, d.machine())
 	for _, id := range []string{"r-0", "r-1"} {
 		sm := d.stored()
-		sm.Annotations = map[string]string{v1alpha1.ReleaseAnnotation: id}
+		sm.Annotations = map[string]string{v1beta1.ReleaseAnnotation: id}
 		require.NoError(t, d.management.Update(t.Context(), sm))
 		d.reconcile()
 		require.Equal(t, id == "r-1", !d.stored().Status.Reclaim.Holds(), id)
@@ -216,7 +216,7 @@ func TestHold_ReturnsAfterChangeOfAfterReclaim(t *testing.T) {
 }
 
 func TestHold_DisablesScheduleOnce(t *testing.T) {
-	d := newFixture(t, reclaimed(monday, nil), func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.DisableSchedule })
+	d := newFixture(t, reclaimed(monday, nil), func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.DisableSchedule })
 	stale := d.stored()
 	d.reconcile()
 	require.False(t, *d.stored().Spec.Schedule.Enabled)
@@ -248,11 +248,11 @@ func TestReconcile_ChildOutageWritesOneStatus(t *testing.T) {
 }
 
 func TestReconcile_StaleCacheDoesNotDelayShutdown(t *testing.T) {
-	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.GracefulShutdownTimeout = "0s" })
+	d := newFixture(t, func(sm *v1beta1.ScheduledMachine) { sm.Spec.GracefulShutdownTimeout = "0s" })
 	d.reconcile()
 	d.join()
 	stale, sm := d.stored(), d.stored()
-	sm.Status.Conditions = append(sm.Status.Conditions, metav1.Condition{Type: v1alpha1.ConditionAgentReady, Status: metav1.ConditionTrue})
+	sm.Status.Conditions = append(sm.Status.Conditions, metav1.Condition{Type: v1beta1.ConditionAgentReady, Status: metav1.ConditionTrue})
 	require.NoError(t, d.management.Status().Update(t.Context(), sm))
 
 	d.now = monday.Add(12 * time.Hour)

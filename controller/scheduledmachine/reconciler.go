@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/fleet"
@@ -82,7 +82,7 @@ func (r *Reconciler) Controller() setup.Controller {
 		Name:       "scheduledmachine",
 		Reconciler: r.Metrics.Reconciler("scheduledmachine", reconcile.Func(r.reconcileLatest)),
 		Watches: []setup.Watch{
-			{Object: &v1alpha1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
+			{Object: &v1beta1.ScheduledMachine{}, Handler: queueing.PriorityHandler()},
 			{Object: capi.EmptyMachine(), Handler: handler.EnqueueRequestsFromMapFunc(r.affectedMachines)},
 			{Object: capi.EmptyCluster(), Handler: handler.EnqueueRequestsFromMapFunc(r.machinesOfCluster), Predicates: []predicate.Predicate{
 				predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}),
@@ -104,7 +104,7 @@ func (r *Reconciler) Controller() setup.Controller {
 
 // machinesOfCluster maps a Cluster to its ScheduledMachines.
 func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Object) []reconcile.Request {
-	var all v1alpha1.ScheduledMachineList
+	var all v1beta1.ScheduledMachineList
 	if err := r.Client.List(ctx, &all, client.InNamespace(cluster.GetNamespace()), client.UnsafeDisableDeepCopy); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Listing the ScheduledMachines of a Cluster failed", "cluster", cluster.GetName())
 		return nil
@@ -127,7 +127,7 @@ func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Objec
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create
 
 func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	switch err := r.Latest.Get(ctx, request.NamespacedName, sm); {
 	case apierrors.IsNotFound(err):
 		r.forgetFailure(request.NamespacedName)
@@ -145,12 +145,12 @@ func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) 
 //
 // After a conflict it reads the object from the API server and retries at once. The watch that
 // feeds the cache may have stalled, and the owner of a workstation must not wait for it.
-func (r *Reconciler) Reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachine) (ctrl.Result, error) {
+func (r *Reconciler) Reconcile(ctx context.Context, sm *v1beta1.ScheduledMachine) (ctrl.Result, error) {
 	result, err := r.reconcile(ctx, sm)
 	if !apierrors.IsConflict(err) {
 		return result, err
 	}
-	live := &v1alpha1.ScheduledMachine{}
+	live := &v1beta1.ScheduledMachine{}
 	if err := r.Live.Get(ctx, key(sm), live); err != nil {
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
@@ -161,12 +161,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 	return result, err
 }
 
-func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachine) (ctrl.Result, error) {
+func (r *Reconciler) reconcile(ctx context.Context, sm *v1beta1.ScheduledMachine) (ctrl.Result, error) {
 	if capi.MovedAway(sm) {
 		r.forgetFailure(key(sm))
 		return ctrl.Result{}, nil // clusterctl removes the finalizer
 	}
-	if sm.DeletionTimestamp == nil && !controllerutil.ContainsFinalizer(sm, v1alpha1.Finalizer) {
+	if sm.DeletionTimestamp == nil && !controllerutil.ContainsFinalizer(sm, v1beta1.Finalizer) {
 		return r.claim(ctx, sm)
 	}
 	if sm.Status.RemovalUnderWay() != nil {
@@ -187,10 +187,10 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1alpha1.ScheduledMachin
 }
 
 // claim adds the finalizer. The watch event of that write triggers the next reconcile.
-func (r *Reconciler) claim(ctx context.Context, sm *v1alpha1.ScheduledMachine) (ctrl.Result, error) {
+func (r *Reconciler) claim(ctx context.Context, sm *v1beta1.ScheduledMachine) (ctrl.Result, error) {
 	s := newScope(sm, r.Now())
 	claimed := sm.DeepCopy()
-	controllerutil.AddFinalizer(claimed, v1alpha1.Finalizer)
+	controllerutil.AddFinalizer(claimed, v1beta1.Finalizer)
 	err := r.Client.Patch(ctx, claimed, client.MergeFromWithOptions(sm, client.MergeFromWithOptimisticLock{}))
 	if err == nil || apierrors.IsConflict(err) {
 		return ctrl.Result{}, err
@@ -199,11 +199,11 @@ func (r *Reconciler) claim(ctx context.Context, sm *v1alpha1.ScheduledMachine) (
 	if !refused(err) {
 		return ctrl.Result{}, r.conclude(ctx, s, row{})
 	}
-	s.fault = &Fault{Reason: v1alpha1.ReasonRefused, Message: s.fault.Error()}
+	s.fault = &Fault{Reason: v1beta1.ReasonRefused, Message: s.fault.Error()}
 	return ctrl.Result{RequeueAfter: faultRetryInterval}, r.conclude(ctx, s, r.lifecycle()[stalled])
 }
 
-func key(sm *v1alpha1.ScheduledMachine) types.NamespacedName { return client.ObjectKeyFromObject(sm) }
+func key(sm *v1beta1.ScheduledMachine) types.NamespacedName { return client.ObjectKeyFromObject(sm) }
 
 // affectedMachines maps a Machine to the ScheduledMachines to reconcile: its own, and those whose
 // Machines claim the same Node.

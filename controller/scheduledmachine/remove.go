@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
@@ -33,7 +33,7 @@ func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) (wait, error) 
 	}
 	ctrl.LoggerFrom(ctx).Info("Machine deleted")
 	r.reportDrain(s, s.drainResult())
-	return wait{reason: v1alpha1.ReasonMachineDeleting, message: capi.AwaitingMachine}, nil
+	return wait{reason: v1beta1.ReasonMachineDeleting, message: capi.AwaitingMachine}, nil
 }
 
 // deleteAbandonedMachine deletes the Machine of a host that does not answer and is given up.
@@ -72,10 +72,10 @@ func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait,
 // joinSpecChanged reports whether a new Machine would join in another way. A Machine without a record
 // has no isolation, so it must not retry on a host with an owner.
 func joinSpecChanged(s *scope) bool {
-	made, known := s.machine.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	made, known := s.machine.GetAnnotations()[v1beta1.JoinSpecAnnotation]
 	mayLackIsolation := s.sm.Spec.HasOwner() && s.joinFailure() != ""
 	changed := made != k0smotron.JoinSpec(s.sm) && (known || mayLackIsolation)
-	return changed && k0smotron.GetsJoinCheck(s.sm) && mayJoin(s.condition(v1alpha1.ConditionTemplatesValid).reason)
+	return changed && k0smotron.GetsJoinCheck(s.sm) && mayJoin(s.condition(v1beta1.ConditionTemplatesValid).reason)
 }
 
 // mayHaveNode reports whether a Node of a Machine without a nodeRef may exist, as after a restore.
@@ -95,8 +95,8 @@ func (r *Reconciler) replaceBrokenMachine(ctx context.Context, s *scope) (wait, 
 		return wait{}, nil
 	}
 	remedy := "Read `sudo journalctl -u k0sworker` on the host, and the provider's log. Last state: " + s.machineReady().message
-	if s.lacks == v1alpha1.ReasonAgentNotArmed {
-		remedy = s.condition(v1alpha1.ConditionAgentReady).message
+	if s.lacks == v1beta1.ReasonAgentNotArmed {
+		remedy = s.condition(v1beta1.ConditionAgentReady).message
 	}
 	missing, timeout := describeLack(s.lacks)
 	return r.beginReplacement(ctx, s, s.lacks, fmt.Sprintf("The machine had no %s for %.0f minutes", missing, timeout.Minutes()), remedy)
@@ -105,14 +105,14 @@ func (r *Reconciler) replaceBrokenMachine(ctx context.Context, s *scope) (wait, 
 // replaceMovedMachine replaces the Machine of a host that has moved, if another machine waits for its
 // former address.
 func (r *Reconciler) replaceMovedMachine(ctx context.Context, s *scope) (wait, error) {
-	former := s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
+	former := s.machine.GetAnnotations()[v1beta1.AddressAnnotation]
 	if former == "" || former == hostprobe.AddressOf(s.sm) || s.child == nil {
 		return wait{}, nil
 	}
 	others, err := childcluster.MachinesOf(ctx, r.Client, childcluster.Key(s.sm))
 	for _, other := range others {
-		if meta.IsStatusConditionTrue(other.Status.Conditions, v1alpha1.ConditionAddressInUse) && hostprobe.AddressOf(other) == former {
-			return r.beginReplacement(ctx, s, v1alpha1.ReasonAddressInUse, "The machine has joined at an address that now belongs to "+other.Name, "No action is needed")
+		if meta.IsStatusConditionTrue(other.Status.Conditions, v1beta1.ConditionAddressInUse) && hostprobe.AddressOf(other) == former {
+			return r.beginReplacement(ctx, s, v1beta1.ReasonAddressInUse, "The machine has joined at an address that now belongs to "+other.Name, "No action is needed")
 		}
 	}
 	return wait{until: s.after(healthCheckInterval)}, err

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
@@ -49,37 +49,37 @@ func reportHealth(_ context.Context, s *scope) (wait, error) {
 	}
 	switch {
 	case errors.Is(s.childErr, childcluster.ErrConnecting):
-		s.keep(v1alpha1.ConditionAwaitingNode)
+		s.keep(v1beta1.ConditionAwaitingNode)
 	case s.lacks != "":
-		if s.lacks != s.condition(v1alpha1.ConditionAwaitingNode).reason {
-			meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionAwaitingNode) // the timer begins again
+		if s.lacks != s.condition(v1beta1.ConditionAwaitingNode).reason {
+			meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1beta1.ConditionAwaitingNode) // the timer begins again
 		}
-		s.confirm(v1alpha1.ConditionAwaitingNode, s.lacks, awaitingMessage(s))
+		s.confirm(v1beta1.ConditionAwaitingNode, s.lacks, awaitingMessage(s))
 	}
 	return wait{}, nil
 }
 
 func setSharedOutage(s *scope) {
-	const kind = v1alpha1.ConditionSharedOutage
+	const kind = v1beta1.ConditionSharedOutage
 	switch {
 	case !s.decided:
 		s.keep(kind)
 	case s.decision.Cause == repair.AgentRollout:
-		s.confirm(kind, v1alpha1.ReasonAgentRollout, "The Node has no armed agent while the agent's DaemonSet is being updated. "+
+		s.confirm(kind, v1beta1.ReasonAgentRollout, "The Node has no armed agent while the agent's DaemonSet is being updated. "+
 			"It is not replaced, so that a broken release stops at maxUnavailable. "+
 			"To roll back, run in the child cluster: kubectl -n 5spot-system rollout undo daemonset 5spot-reclaim-agent")
 	case s.decision.Cause == repair.MostNodesDown:
-		s.confirm(kind, v1alpha1.ReasonMostNodesDown, "Most lent Nodes of the cluster are not Ready or have no armed agent, "+
+		s.confirm(kind, v1beta1.ReasonMostNodesDown, "Most lent Nodes of the cluster are not Ready or have no armed agent, "+
 			"so their machines are replaced one at a time. Check the network, the child cluster's API server, and the registry of the agent's image")
 	case s.decision.Cause == repair.Recovering:
-		s.set(kind, no(v1alpha1.ReasonRecovering, "The outage is over. The machine gets ten minutes to recover"))
+		s.set(kind, no(v1beta1.ReasonRecovering, "The outage is over. The machine gets ten minutes to recover"))
 		s.keep(kind)
 	}
 }
 
 // describeLack returns what is missing for a reason of AwaitingNode, and for how long it may be.
 func describeLack(reason string) (missing string, timeout time.Duration) {
-	if reason == v1alpha1.ReasonAgentNotArmed {
+	if reason == v1beta1.ReasonAgentNotArmed {
 		return "armed agent", repair.AgentTimeout
 	}
 	return "Ready Node", repair.NodeTimeout
@@ -95,18 +95,18 @@ func awaitingMessage(s *scope) string {
 	case s.decision.Cause == repair.Installing:
 		return message + ". It stays for up to an hour, because the agent's image is being pulled"
 	case s.decision.Cause != "":
-		return message + ". It stays, because of the condition " + v1alpha1.ConditionSharedOutage
+		return message + ". It stays, because of the condition " + v1beta1.ConditionSharedOutage
 	}
-	return message + ", and is replaced at " + clock(s.since(v1alpha1.ConditionAwaitingNode).Add(timeout)) + " if that lasts"
+	return message + ", and is replaced at " + clock(s.since(v1beta1.ConditionAwaitingNode).Add(timeout)) + " if that lasts"
 }
 
 // awaitAgent reports an agent that is overdue in the message of the phase Active.
 func awaitAgent(_ context.Context, s *scope) (wait, error) {
-	if s.lacks != v1alpha1.ReasonAgentNotArmed {
+	if s.lacks != v1beta1.ReasonAgentNotArmed {
 		return wait{}, nil
 	}
-	if overdue := s.since(v1alpha1.ConditionAwaitingNode).Add(status.ArmingDelay); !s.reached(overdue) {
+	if overdue := s.since(v1beta1.ConditionAwaitingNode).Add(status.ArmingDelay); !s.reached(overdue) {
 		return wait{until: overdue}, nil
 	}
-	return wait{message: awaitingMessage(s) + ". " + s.condition(v1alpha1.ConditionAgentReady).message}, nil
+	return wait{message: awaitingMessage(s) + ". " + s.condition(v1beta1.ConditionAgentReady).message}, nil
 }

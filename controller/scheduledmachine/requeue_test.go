@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestRequeueAfter(t *testing.T) {
@@ -24,7 +24,7 @@ func TestRequeueAfter(t *testing.T) {
 		"never":                                  {func(*scope) {}, 0},
 		"deleted, past the last known edge":      {func(s *scope) { s.sm.Status.NextCleanup = &past; deleting(s) }, 0},
 		"deleted, and a step waits":              {func(s *scope) { s.sm.Status.NextActivation = &past; deleting(s); s.requeue = s.after(time.Second) }, time.Second},
-		"a fault":                                {func(s *scope) { s.fault = &Fault{Reason: v1alpha1.ReasonInvalidSchedule} }, faultRetryInterval},
+		"a fault":                                {func(s *scope) { s.fault = &Fault{Reason: v1beta1.ReasonInvalidSchedule} }, faultRetryInterval},
 		"a fault, and a step that waits for it":  {func(s *scope) { s.fault = &Fault{}; s.requeue = s.after(time.Second) }, time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 	"5spot.finos.org/node-reclaim/controller/spotschedule"
 )
@@ -25,7 +25,7 @@ func (r *Reconciler) readSchedule(ctx context.Context, s *scope) (_ wait, err er
 	defer func() { r.Metrics.Evaluated(status.InSchedule, err) }()
 	if s.schedule, err = schedule.Parse(s.sm.Spec.Schedule); err != nil {
 		status.InSchedule, status.NextActivation, status.NextCleanup = false, nil, nil
-		return wait{}, &Fault{Reason: v1alpha1.ReasonInvalidSchedule, Message: err.Error()}
+		return wait{}, &Fault{Reason: v1beta1.ReasonInvalidSchedule, Message: err.Error()}
 	}
 	poll, err := r.readProvider(ctx, s)
 	if err != nil {
@@ -49,7 +49,7 @@ func (r *Reconciler) readProvider(ctx context.Context, s *scope) (wait, error) {
 	case err != nil:
 		ctrl.LoggerFrom(ctx).Error(err, "Reading a schedule provider failed; using its last known state")
 		return wait{until: s.after(faultRetryInterval)}, nil
-	case answer.Status.Reason == v1alpha1.ReasonProviderCRDNotInstalled, answer.Status.Reason == v1alpha1.ReasonProviderForbidden,
+	case answer.Status.Reason == v1beta1.ReasonProviderCRDNotInstalled, answer.Status.Reason == v1beta1.ReasonProviderForbidden,
 		!r.Providers.watch(ctx, schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)):
 		return wait{until: s.after(faultRetryInterval)}, nil
 	default:
@@ -67,16 +67,16 @@ func edge(t time.Time, ok bool) *metav1.Time {
 
 // setSpecConditions sets the conditions that follow from the spec and its schedule provider.
 func (s *scope) setSpecConditions() {
-	s.set(v1alpha1.ConditionScheduled, s.scheduled())
+	s.set(v1beta1.ConditionScheduled, s.scheduled())
 	switch provider := s.sm.Status.SpotSchedule; {
 	case provider == nil || provider.Reason == "":
-		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1alpha1.ConditionSpotScheduleResolved)
+		meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1beta1.ConditionSpotScheduleResolved)
 	case provider.Resolved:
-		s.set(v1alpha1.ConditionSpotScheduleResolved, yes(provider.Reason, provider.Message))
+		s.set(v1beta1.ConditionSpotScheduleResolved, yes(provider.Reason, provider.Message))
 	default:
-		s.set(v1alpha1.ConditionSpotScheduleResolved, no(provider.Reason, provider.Message))
+		s.set(v1beta1.ConditionSpotScheduleResolved, no(provider.Reason, provider.Message))
 	}
-	s.setWhileTrue(v1alpha1.ConditionNotActedUpon, s.sm.Spec.Kata != nil, v1alpha1.ReasonKataNotSupported,
+	s.setWhileTrue(v1beta1.ConditionNotActedUpon, s.sm.Spec.Kata != nil, v1beta1.ReasonKataNotSupported,
 		"spec.kata is ignored: no containerd configuration is written to the host. Deliver it with spec.bootstrapSpec, and remove spec.kata")
 	meta.RemoveStatusCondition(&s.sm.Status.Conditions, "ReferencesValid") // of the Rust version; it would never change
 }
@@ -85,17 +85,17 @@ func (s *scope) setSpecConditions() {
 func (s *scope) scheduled() verdict {
 	status := s.sm.Status
 	switch {
-	case s.faultReason() == v1alpha1.ReasonInvalidSchedule:
-		return unknown(v1alpha1.ReasonInvalidSchedule, s.fault.Error())
+	case s.faultReason() == v1beta1.ReasonInvalidSchedule:
+		return unknown(v1beta1.ReasonInvalidSchedule, s.fault.Error())
 	case !s.sm.Spec.IsEnabled():
-		return no(v1alpha1.ReasonScheduleDisabled, s.sm.Spec.DisabledBy()+" is false")
+		return no(v1beta1.ReasonScheduleDisabled, s.sm.Spec.DisabledBy()+" is false")
 	case status.InSchedule:
-		return yes(v1alpha1.ReasonInSchedule, s.scheduleMessage("In schedule", status.NextCleanup, "Always in schedule"))
+		return yes(v1beta1.ReasonInSchedule, s.scheduleMessage("In schedule", status.NextCleanup, "Always in schedule"))
 	case s.sm.Spec.Schedule.IsEmpty():
-		return no(v1alpha1.ReasonOutOfSchedule, s.scheduleMessage("Out of schedule", status.NextActivation,
+		return no(v1beta1.ReasonOutOfSchedule, s.scheduleMessage("Out of schedule", status.NextActivation,
 			"Out of schedule; spec.schedule has no hours. To lend the machine, add windows or set openUntil"))
 	}
-	return no(v1alpha1.ReasonOutOfSchedule, s.scheduleMessage("Out of schedule", status.NextActivation, "Out of schedule; the schedule does not open again"))
+	return no(v1beta1.ReasonOutOfSchedule, s.scheduleMessage("Out of schedule", status.NextActivation, "Out of schedule; the schedule does not open again"))
 }
 
 // scheduleMessage returns the state of the schedule, until when it lasts, and what decides it.

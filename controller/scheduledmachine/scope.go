@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
@@ -19,8 +19,8 @@ import (
 type scope struct {
 	// sm is modified during the reconcile, and its status is updated at the end; before is the object
 	// as it was read. stored is the last status that was written to the API server.
-	sm, before *v1alpha1.ScheduledMachine
-	stored     *v1alpha1.ScheduledMachineStatus
+	sm, before *v1beta1.ScheduledMachine
+	stored     *v1beta1.ScheduledMachineStatus
 	now        time.Time
 
 	// Set by the observation. Objects that do not exist are nil.
@@ -71,7 +71,7 @@ type scope struct {
 	fault error
 }
 
-func newScope(sm *v1alpha1.ScheduledMachine, now time.Time) *scope {
+func newScope(sm *v1beta1.ScheduledMachine, now time.Time) *scope {
 	before := sm.DeepCopy()
 	return &scope{sm: sm, before: before, stored: &before.Status, now: now}
 }

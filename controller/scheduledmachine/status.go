@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/events"
 	"5spot.finos.org/node-reclaim/controller/repair"
@@ -80,15 +80,15 @@ func (s *scope) updateStatus(current row) {
 	}
 	s.setRefs()
 	message := s.waiting.message
-	if current.phase == v1alpha1.PhaseShuttingDown {
+	if current.phase == v1beta1.PhaseShuttingDown {
 		message = cmp.Or(message, capi.AwaitingMachine)
 	}
 	if s.fault != nil {
-		current.phase, current.reason, message = v1alpha1.PhaseError, s.faultReason(), s.fault.Error()
+		current.phase, current.reason, message = v1beta1.PhaseError, s.faultReason(), s.fault.Error()
 	}
-	status.Phase, status.Ready = current.phase, current.phase == v1alpha1.PhaseActive
+	status.Phase, status.Ready = current.phase, current.phase == v1beta1.PhaseActive
 	s.setConditions(current, message)
-	status.Message = s.withWakeSuspension(cmp.Or(short(message), s.condition(v1alpha1.ConditionReady).message))
+	status.Message = s.withWakeSuspension(cmp.Or(short(message), s.condition(v1beta1.ConditionReady).message))
 }
 
 // setRefs sets the references to the Machine, bootstrap and infrastructure objects.
@@ -101,7 +101,7 @@ func (s *scope) setRefs() {
 	}
 	// Once for each Machine, because an older definition drops the field.
 	if last := s.before.Status.MachineRef; last == nil || last.UID != s.machine.GetUID() {
-		status.LastKubeletPort = s.machine.GetAnnotations()[v1alpha1.KubeletPortAnnotation]
+		status.LastKubeletPort = s.machine.GetAnnotations()[v1beta1.KubeletPortAnnotation]
 	}
 	status.MachineRef = refTo(s.machine)
 	status.MachineRef.UID = s.machine.GetUID()
@@ -149,9 +149,9 @@ func short(text string) string { return strings.ToValidUTF8(text[:min(len(text),
 // within repair.NodeTimeout. An event for each such change would displace all others.
 func (s *scope) flaps() bool {
 	was, is := s.before.Status.Phase, s.sm.Status.Phase
-	last := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionMachineReady)
-	lost := was == v1alpha1.PhaseActive && is == v1alpha1.PhasePending
-	regained := was == v1alpha1.PhasePending && is == v1alpha1.PhaseActive
+	last := meta.FindStatusCondition(s.before.Status.Conditions, v1beta1.ConditionMachineReady)
+	lost := was == v1beta1.PhaseActive && is == v1beta1.PhasePending
+	regained := was == v1beta1.PhasePending && is == v1beta1.PhaseActive
 	if !lost && !regained {
 		return false
 	}

@@ -7,7 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // taintPlan is the result of comparing a Node's taints with the spec and status.
@@ -17,17 +17,17 @@ type taintPlan struct {
 	// Change reports whether the Node's taints differ from Taints.
 	Change bool
 	// Claims are the taints that the controller owns once the Node has Taints.
-	Claims []v1alpha1.NodeTaint
+	Claims []v1beta1.NodeTaint
 	// Unclaimed are the Claims that are not in status.appliedNodeTaints yet. The Node must not be
 	// patched before they are.
-	Unclaimed []v1alpha1.NodeTaint
+	Unclaimed []v1beta1.NodeTaint
 	// Conflicts are taints of the spec that another client has applied with another value.
 	Conflicts []taintConflict
 }
 
 // taintConflict is a taint that another client has applied with another value than in the spec.
 type taintConflict struct {
-	Wanted v1alpha1.NodeTaint
+	Wanted v1beta1.NodeTaint
 	// There is the value on the Node.
 	There string
 }
@@ -61,7 +61,7 @@ func describeConflicts(conflicts []taintConflict) string {
 //
 // A crash between two of these steps is repaired by the next reconcile. No taint is left behind,
 // and a taint of an administrator is never removed.
-func decideTaints(current []corev1.Taint, wanted, claimed []v1alpha1.NodeTaint) taintPlan {
+func decideTaints(current []corev1.Taint, wanted, claimed []v1beta1.NodeTaint) taintPlan {
 	p := taintPlan{Taints: slices.Clone(current)}
 	for _, own := range claimed {
 		if find(wanted, slotOf(own)) < 0 {
@@ -75,7 +75,7 @@ func decideTaints(current []corev1.Taint, wanted, claimed []v1alpha1.NodeTaint) 
 }
 
 // keep adds one taint of the spec to the plan.
-func (p *taintPlan) keep(want v1alpha1.NodeTaint, ours bool) {
+func (p *taintPlan) keep(want v1beta1.NodeTaint, ours bool) {
 	at := slices.IndexFunc(p.Taints, func(t corev1.Taint) bool { return slot{t.Key, t.Effect} == slotOf(want) })
 	switch {
 	case at < 0:
@@ -108,8 +108,8 @@ type slot struct {
 	effect corev1.TaintEffect
 }
 
-func slotOf(t v1alpha1.NodeTaint) slot { return slot{t.Key, t.Effect} }
+func slotOf(t v1beta1.NodeTaint) slot { return slot{t.Key, t.Effect} }
 
-func find(taints []v1alpha1.NodeTaint, s slot) int {
-	return slices.IndexFunc(taints, func(t v1alpha1.NodeTaint) bool { return slotOf(t) == s })
+func find(taints []v1beta1.NodeTaint, s slot) int {
+	return slices.IndexFunc(taints, func(t v1beta1.NodeTaint) bool { return slotOf(t) == s })
 }

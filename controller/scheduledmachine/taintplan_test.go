@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // on parses taints in the format of kubectl, key=value:effect, separated by spaces.
@@ -25,10 +25,10 @@ func on(text string) []corev1.Taint {
 	return taints
 }
 
-func of(text string) []v1alpha1.NodeTaint {
-	var taints []v1alpha1.NodeTaint
+func of(text string) []v1beta1.NodeTaint {
+	var taints []v1beta1.NodeTaint
 	for _, t := range on(text) {
-		taints = append(taints, v1alpha1.NodeTaint{Key: t.Key, Value: t.Value, Effect: t.Effect})
+		taints = append(taints, v1beta1.NodeTaint{Key: t.Key, Value: t.Value, Effect: t.Effect})
 	}
 	return taints
 }
@@ -127,7 +127,7 @@ func TestDecideTaints_OwnsOnlyItsTaintsAfterCrash(t *testing.T) {
 type simulation struct {
 	*rand.Rand
 	node            []corev1.Taint
-	wanted, claimed []v1alpha1.NodeTaint
+	wanted, claimed []v1beta1.NodeTaint
 	// admins has the values of the taints that an administrator added.
 	admins map[slot]string
 }
@@ -138,10 +138,10 @@ func (w *simulation) changeTaints() {
 	taint := corev1.Taint{Key: key, Value: value, Effect: corev1.TaintEffectNoSchedule}
 	s := slot{taint.Key, taint.Effect}
 	at := slices.IndexFunc(w.node, func(t corev1.Taint) bool { return t.Key == key })
-	want := v1alpha1.NodeTaint{Key: key, Value: value, Effect: taint.Effect}
+	want := v1beta1.NodeTaint{Key: key, Value: value, Effect: taint.Effect}
 	switch there := find(w.wanted, s); w.IntN(4) {
 	case 0: // added to the spec, or with another value
-		w.wanted = slices.DeleteFunc(w.wanted, func(t v1alpha1.NodeTaint) bool { return t.Key == key })
+		w.wanted = slices.DeleteFunc(w.wanted, func(t v1beta1.NodeTaint) bool { return t.Key == key })
 		w.wanted = append(w.wanted, want)
 	case 1: // removed from the spec
 		if there >= 0 {

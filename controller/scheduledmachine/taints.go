@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -71,7 +71,7 @@ func (s *scope) nodeReplaced() bool {
 // writeTaints applies the taints. It decides again on objects from the API servers. With a stale
 // status, it could apply a taint that the controller does not own and so never removes.
 func (r *Reconciler) writeTaints(ctx context.Context, s *scope) error {
-	live := &v1alpha1.ScheduledMachine{}
+	live := &v1beta1.ScheduledMachine{}
 	if err := r.Live.Get(ctx, key(s.sm), live); err != nil || live.ResourceVersion != s.before.ResourceVersion {
 		return client.IgnoreNotFound(err) // the watch event triggers the next reconcile
 	}

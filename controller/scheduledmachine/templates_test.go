@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 const unquotedPermissions = "cannot unmarshal number into Go struct field File.spec.files.permissions of type string"
@@ -42,7 +42,7 @@ func (c dryRunClient) Create(ctx context.Context, object client.Object, options 
 }
 
 // editSpec reconciles a new generation of the spec, whose dry run gets the answer.
-func (d *fixture) editSpec(answer error) v1alpha1.ScheduledMachineStatus {
+func (d *fixture) editSpec(answer error) v1beta1.ScheduledMachineStatus {
 	d.t.Helper()
 	sm := d.stored()
 	sm.Spec.KillIfCommands = append(sm.Spec.KillIfCommands, "steam")
@@ -57,10 +57,10 @@ func TestTemplates_WrongTypeIsNamedWhileTheScheduleIsClosed(t *testing.T) {
 		d := newFixture(t)
 		d.now = monday.Add(-8 * time.Hour)
 		status := d.editSpec(answer)
-		require.True(t, meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionTemplatesValid), answer)
-		require.Equal(t, v1alpha1.PhaseError, status.Phase)
+		require.True(t, meta.IsStatusConditionFalse(status.Conditions, v1beta1.ConditionTemplatesValid), answer)
+		require.Equal(t, v1beta1.PhaseError, status.Phase)
 		require.Contains(t, status.Message, "spec.bootstrapSpec: "+unquotedPermissions)
-		require.Equal(t, v1alpha1.PhaseInactive, d.editSpec(nil).Phase)
+		require.Equal(t, v1beta1.PhaseInactive, d.editSpec(nil).Phase)
 	}
 }
 
@@ -71,8 +71,8 @@ func TestTemplates_BrokenWebhookIsTemporary(t *testing.T) {
 		d := newFixture(t)
 		d.now = monday.Add(-8 * time.Hour)
 		status := d.editSpec(answer)
-		require.Nil(t, meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionTemplatesValid), answer)
-		require.Equal(t, v1alpha1.PhaseInactive, status.Phase)
+		require.Nil(t, meta.FindStatusCondition(status.Conditions, v1beta1.ConditionTemplatesValid), answer)
+		require.Equal(t, v1beta1.PhaseInactive, status.Phase)
 	}
 }
 
@@ -84,9 +84,9 @@ func TestTemplates_RefusalDoesNotBlameTheHost(t *testing.T) {
 			require.Contains(t, d.editSpec(nil).Message, "firewall")
 
 			status := d.editSpec(errQuotedPort)
-			require.Equal(t, v1alpha1.PhaseError, status.Phase)
+			require.Equal(t, v1beta1.PhaseError, status.Phase)
 			require.Equal(t, errQuotedPort.Error(), status.Message)
-			require.Nil(t, meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostAway))
+			require.Nil(t, meta.FindStatusCondition(status.Conditions, v1beta1.ConditionHostAway))
 
 			d.up = true
 			d.editSpec(afterCorrection)
@@ -99,18 +99,18 @@ func TestTemplates_RefusalLeavesAMachineToItsSchedule(t *testing.T) {
 	d := newFixture(t)
 	d.reconcile()
 	status := d.editSpec(errMistypedV1beta2)
-	require.True(t, meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionTemplatesValid))
-	require.Equal(t, v1alpha1.PhasePending, status.Phase)
+	require.True(t, meta.IsStatusConditionFalse(status.Conditions, v1beta1.ConditionTemplatesValid))
+	require.Equal(t, v1beta1.PhasePending, status.Phase)
 	require.Nil(t, d.machine().GetDeletionTimestamp())
 
 	d.now = monday.Add(12 * time.Hour)
 	d.reconcile()
-	require.Equal(t, v1alpha1.PhaseShuttingDown, d.stored().Status.Phase)
+	require.Equal(t, v1beta1.PhaseShuttingDown, d.stored().Status.Phase)
 }
 
 func TestTemplates_RefusalWakesNoHost(t *testing.T) {
-	d := newFixture(t, func(sm *v1alpha1.ScheduledMachine) {
-		sm.Spec.WakeOnLAN = &v1alpha1.WakeOnLAN{MACAddress: "02:00:00:00:00:01", Address: "192.0.2.255"}
+	d := newFixture(t, func(sm *v1beta1.ScheduledMachine) {
+		sm.Spec.WakeOnLAN = &v1beta1.WakeOnLAN{MACAddress: "02:00:00:00:00:01", Address: "192.0.2.255"}
 	})
 	packets := 0
 	d.up, d.reconciler.Hosts.Send = false, func(context.Context, netip.AddrPort, []byte) error { packets++; return nil }

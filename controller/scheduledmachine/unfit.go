@@ -4,7 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/status"
@@ -13,13 +13,13 @@ import (
 // setHostUnfit records a refusal that needs a person. The record outlasts the Machine and the schedule,
 // because a host may suspend each night before an alert has fired.
 func (s *scope) setHostUnfit() {
-	const kind = v1alpha1.ConditionHostUnfit
+	const kind = v1beta1.ConditionHostUnfit
 	conditions, known := &s.sm.Status.Conditions, s.knownRefusal()
 	accepted := s.machine != nil && isSetUp(s.machine)
 	switch reason, _ := k0smotron.JoinRefusal(s.joinFailure()); {
 	case s.takenOut(), accepted, s.addressChanged(known):
 		if known != nil {
-			meta.RemoveStatusCondition(conditions, v1alpha1.ConditionAwaitingProgress) // the next wait gets its own deadline
+			meta.RemoveStatusCondition(conditions, v1beta1.ConditionAwaitingProgress) // the next wait gets its own deadline
 		}
 		known = nil
 	case s.refusesAsUnfit():
@@ -34,33 +34,33 @@ func (s *scope) setHostUnfit() {
 		meta.RemoveStatusCondition(conditions, kind)
 		return
 	}
-	s.set(kind, yes(v1alpha1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, k0smotron.JoinRefusalReason(known.Reason))))
+	s.set(kind, yes(v1beta1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, k0smotron.JoinRefusalReason(known.Reason))))
 }
 
 // knownRefusal returns status.refusal, or makes it from a condition that was stored without it.
-func (s *scope) knownRefusal() *v1alpha1.RefusalStatus {
-	if unfit := s.condition(v1alpha1.ConditionHostUnfit); s.sm.Status.Refusal == nil && unfit.status == metav1.ConditionTrue {
+func (s *scope) knownRefusal() *v1beta1.RefusalStatus {
+	if unfit := s.condition(v1beta1.ConditionHostUnfit); s.sm.Status.Refusal == nil && unfit.status == metav1.ConditionTrue {
 		return s.newRefusal(status.StoredRefusal(unfit.message))
 	}
 	return s.sm.Status.Refusal
 }
 
-func (s *scope) newRefusal(reason k0smotron.JoinRefusalReason) *v1alpha1.RefusalStatus {
-	return &v1alpha1.RefusalStatus{Reason: string(reason), Address: hostprobe.AddressOf(s.sm), Since: metav1.NewTime(s.since(v1alpha1.ConditionHostUnfit))}
+func (s *scope) newRefusal(reason k0smotron.JoinRefusalReason) *v1beta1.RefusalStatus {
+	return &v1beta1.RefusalStatus{Reason: string(reason), Address: hostprobe.AddressOf(s.sm), Since: metav1.NewTime(s.since(v1beta1.ConditionHostUnfit))}
 }
 
 // addressChanged reports whether the spec has another address than the refusal or the present Machine.
-func (s *scope) addressChanged(known *v1alpha1.RefusalStatus) bool {
+func (s *scope) addressChanged(known *v1beta1.RefusalStatus) bool {
 	wanted, tried := hostprobe.AddressOf(s.sm), ""
 	if s.machine != nil {
-		tried = s.machine.GetAnnotations()[v1alpha1.AddressAnnotation]
+		tried = s.machine.GetAnnotations()[v1beta1.AddressAnnotation]
 	}
 	refusedElsewhere, triedElsewhere := known != nil && known.Address != wanted, tried != "" && tried != wanted
 	return refusedElsewhere || triedElsewhere
 }
 
 func (s *scope) refusesAsUnfit() bool {
-	return s.waiting.reason == v1alpha1.ReasonHostRefuses && !s.waiting.explained
+	return s.waiting.reason == v1beta1.ReasonHostRefuses && !s.waiting.explained
 }
 
 // showEarlierRefusal repeats the condition HostUnfit in Ready, which kubectl get shows, and reports
@@ -73,10 +73,10 @@ func (s *scope) showEarlierRefusal() bool {
 		return false
 	}
 	since := s.sm.Status.Refusal.Since.UTC().Format("2006-01-02 15:04 MST")
-	s.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonHostRefuses, "Unfit since "+since+": "+s.condition(v1alpha1.ConditionHostUnfit).message))
+	s.set(v1beta1.ConditionReady, no(v1beta1.ReasonHostRefuses, "Unfit since "+since+": "+s.condition(v1beta1.ConditionHostUnfit).message))
 	// Ready may have been True earlier in this reconcile. A new time would cause a status write.
-	if was := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionReady); was != nil && was.Status == metav1.ConditionFalse {
-		meta.FindStatusCondition(s.sm.Status.Conditions, v1alpha1.ConditionReady).LastTransitionTime = was.LastTransitionTime
+	if was := meta.FindStatusCondition(s.before.Status.Conditions, v1beta1.ConditionReady); was != nil && was.Status == metav1.ConditionFalse {
+		meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionReady).LastTransitionTime = was.LastTransitionTime
 	}
 	return true
 }

@@ -7,7 +7,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/queueing"
@@ -59,7 +59,7 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 	}
 	if address := hostprobe.AddressOf(s.sm); address != "" {
 		if _, busy := r.creating.LoadOrStore(address, true); busy {
-			inUse := s.keep(v1alpha1.ConditionAddressInUse)
+			inUse := s.keep(v1beta1.ConditionAddressInUse)
 			return wait{reason: inUse.reason, message: cmp.Or(inUse.message, creatingMessage), until: s.after(time.Second)}, nil
 		}
 		defer r.creating.Delete(address)
@@ -82,7 +82,7 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 // isUnchanged reports whether the API server has the same ScheduledMachine that this reconcile
 // decided on. If not, its watch event triggers the next reconcile.
 func (r *Reconciler) isUnchanged(ctx context.Context, s *scope) (bool, error) {
-	live := &v1alpha1.ScheduledMachine{}
+	live := &v1beta1.ScheduledMachine{}
 	if err := r.Live.Get(ctx, key(s.sm), live); err != nil {
 		return false, client.IgnoreNotFound(err)
 	}

@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -28,7 +28,7 @@ func TestWaitingToJoin_ReportsStateOfCluster(t *testing.T) {
 		require.NoError(t, err)
 		change(d, cluster)
 		d.reconcile()
-		require.Equal(t, v1alpha1.PhasePending, d.stored().Status.Phase)
+		require.Equal(t, v1beta1.PhasePending, d.stored().Status.Phase)
 		require.Equal(t, says, d.stored().Status.Message)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -72,7 +72,7 @@ func wakeFacts(s *scope) waking.Facts {
 	}
 	if suspension := s.sm.Status.WakeSuspension(); suspension != "" {
 		unfounded := status.SuspendedBy(&s.sm.Status) == k0smotron.UnknownCause && k0smotron.FailedPast(s.joinFailure(), k0smotron.KeptByOwner)
-		f.Resumed = unfounded || s.sm.Annotations[v1alpha1.ReleaseAnnotation] == suspension
+		f.Resumed = unfounded || s.sm.Annotations[v1beta1.ReleaseAnnotation] == suspension
 	}
 	if s.machine != nil {
 		provisioned, _ := capi.InfrastructureReady(s.machine)
@@ -93,8 +93,8 @@ func wakeFacts(s *scope) waking.Facts {
 
 // isHeldElsewhere reports whether another ScheduledMachine with the same SSH or MAC address keeps the
 // host for its owner. That of another tenant counts, too: the owner comes before the yield.
-func (r *Reconciler) isHeldElsewhere(ctx context.Context, sm *v1alpha1.ScheduledMachine) (bool, error) {
-	var all v1alpha1.ScheduledMachineList
+func (r *Reconciler) isHeldElsewhere(ctx context.Context, sm *v1beta1.ScheduledMachine) (bool, error) {
+	var all v1beta1.ScheduledMachineList
 	if err := r.Client.List(ctx, &all, client.UnsafeDisableDeepCopy); err != nil {
 		return false, fmt.Errorf("listing ScheduledMachines: %w", err)
 	}
@@ -109,8 +109,8 @@ func (r *Reconciler) isHeldElsewhere(ctx context.Context, sm *v1alpha1.Scheduled
 	return false, nil
 }
 
-func isSameHost(sm, other *v1alpha1.ScheduledMachine) bool {
-	card := func(spec *v1alpha1.WakeOnLAN) string {
+func isSameHost(sm, other *v1beta1.ScheduledMachine) bool {
+	card := func(spec *v1beta1.WakeOnLAN) string {
 		return strings.ToLower(strings.ReplaceAll(spec.MACAddress, "-", ":"))
 	}
 	sameCard := other.Spec.WakeOnLAN != nil && card(other.Spec.WakeOnLAN) == card(sm.Spec.WakeOnLAN)
@@ -119,21 +119,21 @@ func isSameHost(sm, other *v1alpha1.ScheduledMachine) bool {
 }
 
 // wakeRecord reads the record from status.wake and two conditions.
-func wakeRecord(from *v1alpha1.ScheduledMachineStatus) (record waking.Record) {
+func wakeRecord(from *v1beta1.ScheduledMachineStatus) (record waking.Record) {
 	if stored := from.Wake; stored != nil {
 		record = waking.Record{Attempts: stored.Attempts, Woken: stored.Woken, Refused: stored.Refused}
 		if stored.NextAt != nil {
 			record.NextAt = stored.NextAt.Time
 		}
 	}
-	record.Failed = meta.IsStatusConditionTrue(from.Conditions, v1alpha1.ConditionWakeFailed)
-	record.Kept = meta.IsStatusConditionTrue(from.Conditions, v1alpha1.ConditionWakeSuspended)
+	record.Failed = meta.IsStatusConditionTrue(from.Conditions, v1beta1.ConditionWakeFailed)
+	record.Kept = meta.IsStatusConditionTrue(from.Conditions, v1beta1.ConditionWakeSuspended)
 	record.Refused = record.Refused || record.Kept
 	return record
 }
 
 func setWakeRecord(s *scope, record waking.Record) {
-	stored := v1alpha1.WakeStatus{Attempts: record.Attempts, Woken: record.Woken, Refused: record.Refused}
+	stored := v1beta1.WakeStatus{Attempts: record.Attempts, Woken: record.Woken, Refused: record.Refused}
 	if !record.NextAt.IsZero() {
 		stored.NextAt = new(metav1.NewTime(record.NextAt).Rfc3339Copy())
 	}
@@ -141,14 +141,14 @@ func setWakeRecord(s *scope, record waking.Record) {
 	if record.Kept {
 		stored.SuspendedBy, suspension = wakeSuspension(s)
 	}
-	if s.sm.Status.Wake = nil; stored != (v1alpha1.WakeStatus{}) {
+	if s.sm.Status.Wake = nil; stored != (v1beta1.WakeStatus{}) {
 		s.sm.Status.Wake = &stored
 	}
 	if record.Failed {
 		failure = wakeFailedMessage(s.sm.Spec.WakeOnLAN)
 	}
-	s.setWhileTrue(v1alpha1.ConditionWakeFailed, record.Failed, v1alpha1.ReasonHostStaysSilent, failure)
-	s.setWhileTrue(v1alpha1.ConditionWakeSuspended, record.Kept, v1alpha1.ReasonKeptByOwner, suspension)
+	s.setWhileTrue(v1beta1.ConditionWakeFailed, record.Failed, v1beta1.ReasonHostStaysSilent, failure)
+	s.setWhileTrue(v1beta1.ConditionWakeSuspended, record.Kept, v1beta1.ReasonKeptByOwner, suspension)
 }
 
 // wakeSuspension returns the refusal that suspends the waking, which outlasts the Machine. An unknown
@@ -164,17 +164,17 @@ func wakeSuspension(s *scope) (cause, message string) {
 
 // withWakeSuspension adds to status.message why a host is left asleep, now or when the schedule opens.
 func (s *scope) withWakeSuspension(message string) string {
-	switch suspension, phase := s.condition(v1alpha1.ConditionWakeSuspended).message, s.sm.Status.Phase; {
+	switch suspension, phase := s.condition(v1beta1.ConditionWakeSuspended).message, s.sm.Status.Phase; {
 	case suspension == "":
-	case phase == v1alpha1.PhaseInactive:
+	case phase == v1beta1.PhaseInactive:
 		return message + ". " + suspension
-	case phase == v1alpha1.PhasePending && s.condition(v1alpha1.ConditionHostAway).message != "":
+	case phase == v1beta1.PhasePending && s.condition(v1beta1.ConditionHostAway).message != "":
 		return suspension
 	}
 	return message
 }
 
-func wakeFailedMessage(spec *v1alpha1.WakeOnLAN) string {
+func wakeFailedMessage(spec *v1beta1.WakeOnLAN) string {
 	return fmt.Sprintf("The host does not answer over SSH after Wake-on-LAN packets for %s to %s. Check that this is its wired network card, "+
 		"that Wake-on-LAN is on in the firmware and for that card, that the router and network policies pass UDP port %d to that address, "+
 		"that it is the subnet's broadcast address or a relay, and that the host boots without a passphrase", spec.MACAddress, spec.Address, cmp.Or(spec.Port, 9))

@@ -25,7 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 )
 
@@ -45,31 +45,31 @@ type Answer struct {
 	// other change than the announced one.
 	Schedule schedule.Schedule
 	// Status is the new status.spotSchedule. It is nil if spec.schedule is not a reference.
-	Status *v1alpha1.SpotScheduleStatus
+	Status *v1beta1.SpotScheduleStatus
 }
 
 // +kubebuilder:rbac:groups=spotschedules.5spot.finos.org,resources=*,verbs=get;list;watch
 
 // Resolve adds the provider's answer to own, the parsed spec.schedule. An error is a temporary one
 // of the API server; the Answer is then the last one.
-func Resolve(ctx context.Context, from client.Reader, sm *v1alpha1.ScheduledMachine, own schedule.Schedule, now time.Time) (Answer, error) {
+func Resolve(ctx context.Context, from client.Reader, sm *v1beta1.ScheduledMachine, own schedule.Schedule, now time.Time) (Answer, error) {
 	ref := sm.Spec.Schedule
 	if !ref.IsReference() {
 		return Answer{Schedule: own}, nil
 	}
-	r := reading{own: own, now: now, name: ref.Kind + " " + ref.Name, last: ptr.Deref(sm.Status.SpotSchedule.DeepCopy(), v1alpha1.SpotScheduleStatus{})}
+	r := reading{own: own, now: now, name: ref.Kind + " " + ref.Name, last: ptr.Deref(sm.Status.SpotSchedule.DeepCopy(), v1beta1.SpotScheduleStatus{})}
 	provider := &unstructured.Unstructured{}
 	provider.SetGroupVersionKind(kindOf(ref))
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	switch err := from.Get(ctx, client.ObjectKey{Namespace: sm.Namespace, Name: ref.Name}, provider); {
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err) && apierrors.IsUnexpectedServerError(err): // the latter after its removal
-		return r.unresolved(v1alpha1.ReasonProviderCRDNotInstalled, "has a kind that this cluster does not serve in "+ref.APIVersion+"; "+
+		return r.unresolved(v1beta1.ReasonProviderCRDNotInstalled, "has a kind that this cluster does not serve in "+ref.APIVersion+"; "+
 			"install its CustomResourceDefinition or correct spec.schedule"), nil
 	case apierrors.IsNotFound(err):
-		return r.unresolved(v1alpha1.ReasonProviderNotFound, "does not exist in namespace "+sm.Namespace+"; create it or correct spec.schedule.name"), nil
+		return r.unresolved(v1beta1.ReasonProviderNotFound, "does not exist in namespace "+sm.Namespace+"; create it or correct spec.schedule.name"), nil
 	case apierrors.IsForbidden(err):
-		return r.unresolved(v1alpha1.ReasonProviderForbidden, "may not be read; grant the controller get, list and watch on the group "+Group), nil
+		return r.unresolved(v1beta1.ReasonProviderForbidden, "may not be read; grant the controller get, list and watch on the group "+Group), nil
 	case err != nil:
 		return r.afterError(sm.Status.SpotSchedule), fmt.Errorf("reading %s: %w", r.name, err)
 	case ref.APIVersion == Group+"/v1alpha1" && slices.Contains([]string{"TimeBasedSpotSchedule", "CapitalMarketsSchedule"}, ref.Kind):
@@ -78,14 +78,14 @@ func Resolve(ctx context.Context, from client.Reader, sm *v1alpha1.ScheduledMach
 	return r.fromStatus(provider), nil
 }
 
-func kindOf(ref v1alpha1.Schedule) schema.GroupVersionKind {
+func kindOf(ref v1beta1.Schedule) schema.GroupVersionKind {
 	return schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)
 }
 
 // reading is one evaluation of a provider for one ScheduledMachine.
 type reading struct {
 	own  schedule.Schedule
-	last v1alpha1.SpotScheduleStatus
+	last v1beta1.SpotScheduleStatus
 	name string
 	now  time.Time
 }
@@ -101,7 +101,7 @@ func (r reading) fromSpec(provider *unstructured.Unstructured) Answer {
 		whole, err = r.own.WithSessions(spec)
 	}
 	if err != nil {
-		return r.unresolved(v1alpha1.ReasonProviderInvalid, "is invalid: "+reclaim.CleanReason(err.Error()))
+		return r.unresolved(v1beta1.ReasonProviderInvalid, "is invalid: "+reclaim.CleanReason(err.Error()))
 	}
 	active := whole.InSession(r.now)
 	status := r.resolved(active, new(provider.GetGeneration()))
@@ -118,12 +118,12 @@ func (r reading) fromStatus(provider *unstructured.Unstructured) Answer {
 	status, _ := provider.Object["status"].(map[string]any)
 	active, ok := status["active"].(bool)
 	if !ok {
-		return r.unresolved(v1alpha1.ReasonStatusActiveMissing, "has no boolean status.active; check its controller")
+		return r.unresolved(v1beta1.ReasonStatusActiveMissing, "has no boolean status.active; check its controller")
 	}
 	conditions, _ := status["conditions"].([]any)
 	for _, condition := range conditions {
 		if c, _ := condition.(map[string]any); c["type"] == "Ready" && c["status"] != "True" {
-			return r.unresolved(v1alpha1.ReasonProviderNotReady, "is not Ready; check its controller")
+			return r.unresolved(v1beta1.ReasonProviderNotReady, "is not Ready; check its controller")
 		}
 	}
 	answer := Answer{Schedule: r.own.WithAnswer(active, time.Time{}), Status: r.resolved(active, nil)}
@@ -148,13 +148,13 @@ func (r reading) fromStatus(provider *unstructured.Unstructured) Answer {
 	return answer
 }
 
-func (r reading) resolved(active bool, generation *int64) *v1alpha1.SpotScheduleStatus {
+func (r reading) resolved(active bool, generation *int64) *v1beta1.SpotScheduleStatus {
 	since := r.last.LastTransitionTime
 	if !ptr.Equal(r.last.Active, &active) {
 		since = &metav1.Time{Time: r.now.Truncate(time.Second)}
 	}
-	return &v1alpha1.SpotScheduleStatus{
-		Resolved: true, Active: &active, Reason: v1alpha1.ReasonResolved, Message: r.name + " is " + describe(active),
+	return &v1beta1.SpotScheduleStatus{
+		Resolved: true, Active: &active, Reason: v1beta1.ReasonResolved, Message: r.name + " is " + describe(active),
 		ProviderGeneration: generation, LastTransitionTime: since,
 	}
 }
@@ -174,9 +174,9 @@ func (r reading) unresolved(reason, cause string) Answer {
 }
 
 // afterError keeps the stored status until an error of the API server has an effect.
-func (r reading) afterError(stored *v1alpha1.SpotScheduleStatus) Answer {
+func (r reading) afterError(stored *v1beta1.SpotScheduleStatus) Answer {
 	if r.last.Resolved && r.ended() {
-		return r.unresolved(v1alpha1.ReasonProviderUnreadable, "cannot be read; the controller's log has the error")
+		return r.unresolved(v1beta1.ReasonProviderUnreadable, "cannot be read; the controller's log has the error")
 	}
 	return Answer{Schedule: r.lastSchedule(), Status: stored}
 }

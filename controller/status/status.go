@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines/status,verbs=patch
@@ -19,8 +19,8 @@ import (
 // Patch replaces stored, the status as it was read, with sm.Status, and sm with the answer of the
 // API server. It fails with a conflict if the object has changed since it was read. The conditions
 // of stored do not matter.
-func Patch(ctx context.Context, c client.StatusClient, sm *v1alpha1.ScheduledMachine, stored *v1alpha1.ScheduledMachineStatus) error {
-	sm.Status.Ready = sm.Status.Phase == v1alpha1.PhaseActive
+func Patch(ctx context.Context, c client.StatusClient, sm *v1beta1.ScheduledMachine, stored *v1beta1.ScheduledMachineStatus) error {
+	sm.Status.Ready = sm.Status.Phase == v1beta1.PhaseActive
 	before, errBefore := runtime.DefaultUnstructuredConverter.ToUnstructured(stored)
 	after, errAfter := runtime.DefaultUnstructuredConverter.ToUnstructured(&sm.Status)
 	if err := errors.Join(errBefore, errAfter); err != nil {

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -14,13 +14,13 @@ import (
 
 // SuspendedBy returns the cause of the condition WakeSuspended, or "" without that condition. A message
 // that is not recognized counts as the owner's opt-out.
-func SuspendedBy(status *v1alpha1.ScheduledMachineStatus) k0smotron.JoinRefusalReason {
+func SuspendedBy(status *v1beta1.ScheduledMachineStatus) k0smotron.JoinRefusalReason {
 	switch {
 	case status.WakeSuspension() == "":
 		return ""
 	case status.Wake != nil && status.Wake.SuspendedBy != "":
 		return k0smotron.JoinRefusalReason(status.Wake.SuspendedBy)
-	case strings.Contains(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionWakeSuspended).Message, "an unknown cause"):
+	case strings.Contains(meta.FindStatusCondition(status.Conditions, v1beta1.ConditionWakeSuspended).Message, "an unknown cause"):
 		return k0smotron.UnknownCause
 	}
 	return k0smotron.KeptByOwner

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // How long a wait may last before its machine needs a person. docs/on-call.md lists the same times.
@@ -51,9 +51,9 @@ type Problem struct {
 // A wait is exempt while an owner, a host that is off or an operator's setting explains it. The
 // reconciler records every other wait in the condition AwaitingProgress. The deadlines are applied
 // here, so that they also expire while the controller cannot write the status.
-func NeedsPerson(status *v1alpha1.ScheduledMachineStatus, now time.Time) *Problem {
+func NeedsPerson(status *v1beta1.ScheduledMachineStatus, now time.Time) *Problem {
 	m := machine{status, now}
-	if status.Phase == v1alpha1.PhaseEmergencyRemove {
+	if status.Phase == v1beta1.PhaseEmergencyRemove {
 		return cmp.Or(m.fault(), m.stuckEmergency()) // the other conditions are not updated in this phase
 	}
 	// A cause comes before its consequences.
@@ -63,41 +63,41 @@ func NeedsPerson(status *v1alpha1.ScheduledMachineStatus, now time.Time) *Proble
 
 // ReadyFault returns the condition Ready if its reason is a fault and not a wait, and otherwise nil. It
 // lists the waits, so a new reason is reported without a change here.
-func ReadyFault(status *v1alpha1.ScheduledMachineStatus) *metav1.Condition {
-	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
+func ReadyFault(status *v1beta1.ScheduledMachineStatus) *metav1.Condition {
+	ready := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionReady)
 	if ready == nil || ready.Status == metav1.ConditionTrue {
 		return nil
 	}
 	switch ready.Reason {
-	case v1alpha1.ReasonPending, v1alpha1.ReasonNoMachine, v1alpha1.ReasonHostRefuses, v1alpha1.ReasonWaitingForBootstrap,
-		v1alpha1.ReasonWaitingForInfrastructure, v1alpha1.ReasonWaitingForNode, v1alpha1.ReasonNodeNotReady, v1alpha1.ReasonNodeGone,
-		v1alpha1.ReasonAgentNotArmed, v1alpha1.ReasonApplyingTaints, v1alpha1.ReasonTaintOwnershipConflict, v1alpha1.ReasonNodeCordoned,
-		v1alpha1.ReasonPaused, v1alpha1.ReasonNotConnected, v1alpha1.ReasonShuttingDown, v1alpha1.ReasonEmergencyRemove,
-		v1alpha1.ReasonMachineDeleting, v1alpha1.ReasonHostNotClean:
+	case v1beta1.ReasonPending, v1beta1.ReasonNoMachine, v1beta1.ReasonHostRefuses, v1beta1.ReasonWaitingForBootstrap,
+		v1beta1.ReasonWaitingForInfrastructure, v1beta1.ReasonWaitingForNode, v1beta1.ReasonNodeNotReady, v1beta1.ReasonNodeGone,
+		v1beta1.ReasonAgentNotArmed, v1beta1.ReasonApplyingTaints, v1beta1.ReasonTaintOwnershipConflict, v1beta1.ReasonNodeCordoned,
+		v1beta1.ReasonPaused, v1beta1.ReasonNotConnected, v1beta1.ReasonShuttingDown, v1beta1.ReasonEmergencyRemove,
+		v1beta1.ReasonMachineDeleting, v1beta1.ReasonHostNotClean:
 		return nil
 	}
 	return ready
 }
 
 // Unarmed reports whether the Node has been without an armed agent for ArmingDelay.
-func Unarmed(status *v1alpha1.ScheduledMachineStatus, now time.Time) bool {
+func Unarmed(status *v1beta1.ScheduledMachineStatus, now time.Time) bool {
 	m := machine{status, now}
-	awaiting := m.condition(v1alpha1.ConditionAwaitingNode)
-	return awaiting.Reason == v1alpha1.ReasonAgentNotArmed && m.lasts(awaiting, ArmingDelay)
+	awaiting := m.condition(v1beta1.ConditionAwaitingNode)
+	return awaiting.Reason == v1beta1.ReasonAgentNotArmed && m.lasts(awaiting, ArmingDelay)
 }
 
 // Broken reports whether the Machine was replaced, and no later one works yet.
-func Broken(status *v1alpha1.ScheduledMachineStatus) bool {
-	replacement := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReplacement)
+func Broken(status *v1beta1.ScheduledMachineStatus) bool {
+	replacement := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionReplacement)
 	if replacement == nil {
 		return false
 	}
-	return replacement.Reason != v1alpha1.ReasonRetrying || meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAwaitingNode) != nil
+	return replacement.Reason != v1beta1.ReasonRetrying || meta.FindStatusCondition(status.Conditions, v1beta1.ConditionAwaitingNode) != nil
 }
 
 // machine is a status at a point in time.
 type machine struct {
-	status *v1alpha1.ScheduledMachineStatus
+	status *v1beta1.ScheduledMachineStatus
 	now    time.Time
 }
 

@@ -9,14 +9,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 var start = time.Date(2026, 4, 20, 20, 0, 0, 0, time.UTC)
 
 // statusWith returns a status whose conditions, given as Type/Status/Reason, all date from start.
-func statusWith(conditions string) *v1alpha1.ScheduledMachineStatus {
-	status := &v1alpha1.ScheduledMachineStatus{}
+func statusWith(conditions string) *v1beta1.ScheduledMachineStatus {
+	status := &v1beta1.ScheduledMachineStatus{}
 	for text := range strings.FieldsSeq(conditions) {
 		part := strings.Split(text, "/")
 		status.Conditions = append(status.Conditions, metav1.Condition{
@@ -26,7 +26,7 @@ func statusWith(conditions string) *v1alpha1.ScheduledMachineStatus {
 	return status
 }
 
-func reasonAfter(status *v1alpha1.ScheduledMachineStatus, d time.Duration) string {
+func reasonAfter(status *v1beta1.ScheduledMachineStatus, d time.Duration) string {
 	return cmp.Or(NeedsPerson(status, start.Add(d)), &Problem{}).Reason
 }
 
@@ -80,7 +80,7 @@ func TestNeedsPerson_TellsAWaitForTheAgentByItsReason(t *testing.T) {
 func TestNeedsPerson_NoticesAMissedEndOfTheSchedule(t *testing.T) {
 	for conditions, want := range map[string]string{"": "StatusOutdated", "SpotScheduleResolved/True/Resolved": ""} {
 		status := statusWith(conditions)
-		status.Phase, status.NextCleanup = v1alpha1.PhaseActive, &metav1.Time{Time: start}
+		status.Phase, status.NextCleanup = v1beta1.PhaseActive, &metav1.Time{Time: start}
 		assert.Empty(t, reasonAfter(status, 5*time.Minute))
 		assert.Equal(t, want, reasonAfter(status, 7*time.Minute), conditions)
 	}

@@ -52,6 +52,9 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    deprecated: true
+    deprecationWarning: 5spot.finos.org/v1alpha1 is deprecated; write 5spot.finos.org/v1beta1,
+      which has the same fields
     name: v1alpha1
     schema:
       openAPIV3Schema:

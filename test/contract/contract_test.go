@@ -22,7 +22,7 @@ import (
 	apply "k8s.io/client-go/applyconfigurations/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/sim"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
@@ -44,7 +44,7 @@ type fixture struct {
 	*require.Assertions
 	c    client.WithWatch
 	name string
-	sm   *v1alpha1.ScheduledMachine
+	sm   *v1beta1.ScheduledMachine
 	node *corev1.Node
 	pod  *corev1.Pod
 }
@@ -193,7 +193,7 @@ var contract = map[string]func(f fixture){
 		f.Len(pods.Items, 1)
 		f.NoError(f.c.List(ctx, pods, client.MatchingLabels{"first": "2"}))
 		f.Empty(pods.Items)
-		f.fails("BadRequest", f.c.List(ctx, &v1alpha1.ScheduledMachineList{}, client.MatchingFields{"status.nodeNames": "a"}))
+		f.fails("BadRequest", f.c.List(ctx, &v1beta1.ScheduledMachineList{}, client.MatchingFields{"status.nodeNames": "a"}))
 	},
 	"apply removes only what no other client has set": func(f fixture) {
 		f.NoError(f.label(labels.Set{"first": "1", "own": "1", "changed": "1"}))
@@ -217,7 +217,7 @@ var contract = map[string]func(f fixture){
 	},
 	"a watch that lags has every change in order, and no write without effect": func(f fixture) {
 		from := &client.ListOptions{Namespace: f.name, Raw: &metav1.ListOptions{ResourceVersion: f.sm.ResourceVersion}}
-		w, err := f.c.Watch(ctx, &v1alpha1.ScheduledMachineList{}, from)
+		w, err := f.c.Watch(ctx, &v1beta1.ScheduledMachineList{}, from)
 		f.NoError(err)
 		defer w.Stop()
 		defer time.AfterFunc(time.Minute, w.Stop).Stop()
@@ -227,7 +227,7 @@ var contract = map[string]func(f fixture){
 		f.NoError(f.c.Delete(ctx, f.sm))
 		var seen []string
 		for event := range w.ResultChan() {
-			if seen = append(seen, fmt.Sprint(event.Type, " ", *event.Object.(*v1alpha1.ScheduledMachine).Spec.Priority)); event.Type == watch.Deleted {
+			if seen = append(seen, fmt.Sprint(event.Type, " ", *event.Object.(*v1beta1.ScheduledMachine).Spec.Priority)); event.Type == watch.Deleted {
 				break
 			}
 		}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
@@ -120,7 +120,7 @@ func measureOutages(b *testing.B, page *report.Page) {
 	}
 	measure("the controller is stopped", stopController)
 	s.startController(os.Args[0], s.env.Management.Kubeconfig)
-	s.await("the stored request is handled", s.phaseIs(v1alpha1.PhaseDisabled))
+	s.await("the stored request is handled", s.phaseIs(v1beta1.PhaseDisabled))
 	s.lendAgain()
 	measure("the API server is stopped", func() { require.NoError(s, s.env.Child.StopAPIServer()) })
 	require.NoError(s, s.env.Child.StartAPIServer())

@@ -14,7 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
@@ -45,7 +45,7 @@ func TestDedicatedIP_WithTheSample(t *testing.T) {
 			leased = s.nodeAddress()
 			require.GreaterOrEqual(s, netip.MustParseAddr(leased).Compare(netip.MustParseAddr(firstLease)), 0, leased)
 			require.Equal(s, before, s.network())
-			mac := strings.ReplaceAll(s.node().Labels[v1alpha1.MACAddressLabel], "-", ":")
+			mac := strings.ReplaceAll(s.node().Labels[v1beta1.MACAddressLabel], "-", ":")
 			require.Contains(s, s.inCluster("ip", "link", "show", "cluster0"), "link/ether "+mac+" ")
 			require.NotEqual(s, "infinity", s.unit("kubepods.slice", "TasksMax"))
 		}},
@@ -139,13 +139,13 @@ func furnishOffice(t testing.TB, root, api string) {
 	require.NoError(t, os.Symlink(stubResolver, filepath.Join(root, "etc/resolv.conf")))
 }
 
-func (s *environment) likeSample(path string) func(*v1alpha1.ScheduledMachineSpec) {
-	return func(spec *v1alpha1.ScheduledMachineSpec) { s.mergeSample(spec, path) }
+func (s *environment) likeSample(path string) func(*v1beta1.ScheduledMachineSpec) {
+	return func(spec *v1beta1.ScheduledMachineSpec) { s.mergeSample(spec, path) }
 }
 
 // mergeSample adds a sample's settings to the commands and arguments that the test's host needs.
-func (s *environment) mergeSample(spec *v1alpha1.ScheduledMachineSpec, path string) {
-	var sample v1alpha1.ScheduledMachine
+func (s *environment) mergeSample(spec *v1beta1.ScheduledMachineSpec, path string) {
+	var sample v1beta1.ScheduledMachine
 	require.NoError(s, yaml.UnmarshalStrict([]byte(read(s, path)), &sample))
 	var bootstrap, ofTest map[string]any
 	require.NoError(s, json.Unmarshal(sample.Spec.BootstrapSpec.Spec.Raw, &bootstrap))

@@ -11,7 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/agent/watch"
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/vm"
 )
 
@@ -88,8 +88,8 @@ func (s *environment) leavesOnUnlock() {
 	require.Equal(s, reclaim.ReasonUnlocked, s.machine().Status.Reclaim.Reason)
 }
 
-func (s *environment) markerSample() v1alpha1.ScheduledMachineSpec {
-	var sm v1alpha1.ScheduledMachine
+func (s *environment) markerSample() v1beta1.ScheduledMachineSpec {
+	var sm v1beta1.ScheduledMachine
 	require.NoError(s, yaml.UnmarshalStrict([]byte(read(s, samples+"/scheduledmachine-desk.yaml")), &sm))
 	return sm.Spec
 }

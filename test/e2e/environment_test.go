@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/systemd"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
@@ -121,17 +121,17 @@ func (s *environment) startClusters() {
 // lend creates the ScheduledMachine of the host.
 func (s *environment) lend(killIfCommands ...string) {
 	s.Helper()
-	s.lendWith(func(spec *v1alpha1.ScheduledMachineSpec) { spec.KillIfCommands = killIfCommands })
+	s.lendWith(func(spec *v1beta1.ScheduledMachineSpec) { spec.KillIfCommands = killIfCommands })
 }
 
-func (s *environment) lendWith(change func(*v1alpha1.ScheduledMachineSpec)) {
+func (s *environment) lendWith(change func(*v1beta1.ScheduledMachineSpec)) {
 	s.Helper()
 	sm := testenv.ScheduledMachine(node, address)
 	if realK0s != "" {
 		useRealK0s(&sm.Spec)
 	}
 	change(&sm.Spec)
-	sm.Spec.AfterReclaim, sm.Spec.GracefulShutdownTimeout = v1alpha1.DisableSchedule, "0s"
+	sm.Spec.AfterReclaim, sm.Spec.GracefulShutdownTimeout = v1beta1.DisableSchedule, "0s"
 	sm.Spec.InfrastructureSpec.Spec.Raw = fmt.Appendf(nil, `{"address":%q,"port":%d,"sshKeyRef":{"name":%q}}`, address, s.ssh.Port, sshKey)
 	require.NoError(s, s.env.Admin.Create(s.Context(), sm))
 }
@@ -213,7 +213,7 @@ func (s *environment) explain() {
 }
 
 // machine returns the ScheduledMachine.
-func (s *environment) machine() *v1alpha1.ScheduledMachine {
+func (s *environment) machine() *v1beta1.ScheduledMachine {
 	s.Helper()
 	sm := testenv.ScheduledMachine(node, address)
 	require.NoError(s, s.env.Admin.Get(context.Background(), client.ObjectKeyFromObject(sm), sm))
@@ -260,7 +260,7 @@ func (s *environment) agentState() reclaim.AgentState {
 	return state
 }
 
-func (s *environment) phaseIs(phase v1alpha1.Phase) func() bool {
+func (s *environment) phaseIs(phase v1beta1.Phase) func() bool {
 	return func() bool { return s.machine().Status.Phase == phase }
 }
 

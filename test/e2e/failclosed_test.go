@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // workload is a pod that the scheduler places.
@@ -41,7 +41,7 @@ func (s *environment) leavesWithANewAddress() {
 	started := time.Now()
 	s.leaves()
 	s.await("the ScheduledMachine reports that the host may not be clean", func() bool {
-		return meta.IsStatusConditionTrue(s.machine().Status.Conditions, v1alpha1.ConditionHostNotClean)
+		return meta.IsStatusConditionTrue(s.machine().Status.Conditions, v1beta1.ConditionHostNotClean)
 	})
 	s.awaitCleanHost()
 	s.figure("java → host clean, without SSH", started, time.Now())

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -73,7 +73,7 @@ func provision(t *testing.T, host sshhost.Host, version string) error {
 	sm := testenv.ScheduledMachine("ws-1", "127.0.0.1", "idea", "'; touch /pwned; '", "$(touch /pwned)")
 	sm.Spec.BootstrapSpec.APIVersion = "bootstrap.cluster.x-k8s.io/" + version
 	sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"preInstalledK0s":true}`) // the node has no route to a download
-	sm.Spec.HostIsolation = v1alpha1.HostIsolationMounts                // the node has no nft
+	sm.Spec.HostIsolation = v1beta1.HostIsolationMounts                 // the node has no nft
 	bootstrap, err := capi.Bootstrap(sm)
 	require.NoError(t, err)
 	field := map[string]string{"v1beta1": "preStartCommands", "v1beta2": "preK0sCommands"}[version]

@@ -11,7 +11,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/agent/installer"
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
@@ -25,7 +25,7 @@ func TestNodeAgent_OnARealNode(t *testing.T) {
 	t.Parallel()
 	s := newEnvironment(t)
 	s.lend()
-	s.await("the machine is lent", func() bool { return s.phaseIs(v1alpha1.PhaseActive)() && s.node() != nil })
+	s.await("the machine is lent", func() bool { return s.phaseIs(v1beta1.PhaseActive)() && s.node() != nil })
 	require.False(t, s.labelled())
 	clean := s.files()
 
@@ -99,7 +99,7 @@ func (s *environment) leaves() {
 	s.onHost("systemctl", "start", "owner")
 	gone := s.await("the Node is out", func() bool { return s.node() == nil })
 	s.figure("java → Node out", started, gone)
-	s.await("the machine is not lent any more", s.phaseIs(v1alpha1.PhaseDisabled))
+	s.await("the machine is not lent any more", s.phaseIs(v1beta1.PhaseDisabled))
 	require.Contains(s, s.machine().Status.Message, "java")
 	s.answersItsOwner()
 }

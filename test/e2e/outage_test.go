@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
@@ -25,7 +25,7 @@ func TestGuard_EndsPodsDuringAnOutage(t *testing.T) {
 		{"the controller is stopped", func(step *environment) {
 			step.leavesByItself(stopController)
 			s.startController(os.Args[0], s.env.Management.Kubeconfig) // it outlives the step
-			step.await("the stored request is handled", step.phaseIs(v1alpha1.PhaseDisabled))
+			step.await("the stored request is handled", step.phaseIs(v1beta1.PhaseDisabled))
 			require.Equal(step, "process-match: java", step.machine().Status.Reclaim.Reason)
 			step.lendAgain()
 		}},
@@ -90,7 +90,7 @@ func (s *environment) dropPackets() {
 // was never stored. A scenario waits for them.
 func (s *environment) replaceMachine() {
 	s.patch(map[string]any{"killSwitch": true})
-	s.await("the machine is out", s.phaseIs(v1alpha1.PhaseTerminated))
+	s.await("the machine is out", s.phaseIs(v1beta1.PhaseTerminated))
 	s.patch(map[string]any{"killSwitch": false})
-	s.await("the machine is lent again", s.phaseIs(v1alpha1.PhaseActive))
+	s.await("the machine is lent again", s.phaseIs(v1beta1.PhaseActive))
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
@@ -31,8 +31,8 @@ func measureGuest(b *testing.B, page *report.Page) {
 			s.explain()
 		}
 	}()
-	s.lendWith(func(spec *v1alpha1.ScheduledMachineSpec) {
-		spec.KillIfCommands, spec.HostPriority = []string{"java"}, v1alpha1.HostPriorityNormal
+	s.lendWith(func(spec *v1beta1.ScheduledMachineSpec) {
+		spec.KillIfCommands, spec.HostPriority = []string{"java"}, v1beta1.HostPriorityNormal
 	})
 	s.startBusyPod("normal")
 	normal, _ := s.buildRow("`hostPriority: Normal`", fewFiles, 1)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 )
 
@@ -70,7 +70,7 @@ func (s *environment) admitRealK0s() {
 }
 
 // useRealK0s makes a host join without a download. k0s refuses cgroup v1 in its pre-flight checks.
-func useRealK0s(spec *v1alpha1.ScheduledMachineSpec) {
+func useRealK0s(spec *v1beta1.ScheduledMachineSpec) {
 	spec.BootstrapSpec.Spec.Raw = []byte(`{"preInstalledK0s":true,"args":["--ignore-pre-flight-checks"],
 "preStartCommands":["mkdir -p /var/lib/k0s/images && cp /opt/images/* /var/lib/k0s/images"]}`)
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
@@ -111,7 +111,7 @@ func (s *environment) refusesToJoin() {
 	s.onHost("systemctl", "stop", "owner")
 	again := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":{"example.org/try":"again"}}}`))
 	require.NoError(s, s.env.Admin.Patch(s.Context(), s.remoteMachine(), again))
-	s.await("the machine is lent", s.phaseIs(v1alpha1.PhaseActive))
+	s.await("the machine is lent", s.phaseIs(v1beta1.PhaseActive))
 }
 
 func (s *environment) remoteMachine() *unstructured.Unstructured {
@@ -130,7 +130,7 @@ func (s *environment) lendAgain() {
 		return enabled != nil && !*enabled
 	})
 	s.patch(map[string]any{"schedule": map[string]any{"enabled": true}})
-	s.await("the machine is lent again", func() bool { return s.phaseIs(v1alpha1.PhaseActive)() && s.node() != nil })
+	s.await("the machine is lent again", func() bool { return s.phaseIs(v1beta1.PhaseActive)() && s.node() != nil })
 }
 
 // cleanUpWith sets clean-up commands of the user on the RemoteMachine. With none, the controller's

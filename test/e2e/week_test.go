@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
 )
 
@@ -36,7 +36,7 @@ func (s *environment) joinsAfterItsBoot() {
 	s.awaitMagicPacket()
 	s.container.Start()
 	booted := time.Now()
-	s.figure("boot → Active", booted, s.await("the machine is lent", s.phaseIs(v1alpha1.PhaseActive)))
+	s.figure("boot → Active", booted, s.await("the machine is lent", s.phaseIs(v1beta1.PhaseActive)))
 }
 
 // awaitMagicPacket sets spec.wakeOnLAN, and stands in for the network card on loopback.
@@ -97,7 +97,7 @@ func (s *environment) scheduleEndsWhileOff() {
 }
 
 func (s *environment) hostAway() bool {
-	return meta.IsStatusConditionTrue(s.machine().Status.Conditions, v1alpha1.ConditionHostAway)
+	return meta.IsStatusConditionTrue(s.machine().Status.Conditions, v1beta1.ConditionHostAway)
 }
 
 func (s *environment) outOfService() bool { return s.tainted(corev1.TaintNodeOutOfService) }

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
@@ -105,10 +105,10 @@ func (s *environment) requireState(before sets.Set[string], scope string) {
 }
 
 func (s *environment) joinsAsAGuest() {
-	s.lendWith(func(spec *v1alpha1.ScheduledMachineSpec) {
+	s.lendWith(func(spec *v1beta1.ScheduledMachineSpec) {
 		sample := s.markerSample()
 		spec.KillIfCommands = append([]string{"java"}, sample.KillIfCommands...)
-		spec.LendWhileLocked, spec.HostIsolation = sample.LendWhileLocked, v1alpha1.HostIsolationFull
+		spec.LendWhileLocked, spec.HostIsolation = sample.LendWhileLocked, v1beta1.HostIsolationFull
 	})
 	s.await("the agent is armed", s.armed)
 	s.requireIdle()

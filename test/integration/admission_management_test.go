@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -46,9 +46,9 @@ func TestAdmission_InManagementCluster(t *testing.T) {
 	t.Run("a stored machine keeps its zone", m.testStoredZones)
 }
 
-func withCron(name string) *v1alpha1.ScheduledMachine {
+func withCron(name string) *v1beta1.ScheduledMachine {
 	sm := testenv.ScheduledMachine(name, "127.0.8.1", "idea")
-	sm.Spec.Schedule = v1alpha1.Schedule{Cron: "* * * * *", Timezone: "UTC"}
+	sm.Spec.Schedule = v1beta1.Schedule{Cron: "* * * * *", Timezone: "UTC"}
 	return sm
 }
 
@@ -100,12 +100,13 @@ func (m users) testChanges(t *testing.T) {
 	})
 }
 
-// kubectl uses v1beta1, the other tests v1alpha1.
+// kubectl uses v1alpha1 here, and the other tests v1beta1.
 func (m users) testReferences(t *testing.T) {
 	sm := withCron("referring")
 	require.NoError(t, m.platform.Create(t.Context(), sm))
 	patch := func(user, spec string) (string, error) {
-		return shared.Management.RunKubectl(t.Context(), "-n", sm.Namespace, "--as="+user, "patch", "sm", sm.Name, "--type=merge", "-p", "spec: {"+spec+"}")
+		return shared.Management.RunKubectl(t.Context(), "-n", sm.Namespace, "--as="+user,
+			"patch", "scheduledmachines.v1alpha1.5spot.finos.org", sm.Name, "--type=merge", "-p", "spec: {"+spec+"}")
 	}
 	for line, warns := range map[string]bool{"0 9 * * 1-5": true, "*/15 * * * *": true, "30-59 9 * * *": false} {
 		out, err := patch("platform", "schedule: {cron: '"+line+"'}")
@@ -115,8 +116,8 @@ func (m users) testReferences(t *testing.T) {
 
 	const group = "spotschedules.5spot.finos.org"
 	sm.Name, sm.ResourceVersion = "limited", ""
-	sm.Spec.Schedule = v1alpha1.Schedule{APIVersion: group + "/v1", Kind: "FreezePolicy", Name: "own"}
-	sm.Spec.KubeconfigSecretRef = &v1alpha1.SecretKeyReference{Name: "own"}
+	sm.Spec.Schedule = v1beta1.Schedule{APIVersion: group + "/v1", Kind: "FreezePolicy", Name: "own"}
+	sm.Spec.KubeconfigSecretRef = &v1beta1.SecretKeyReference{Name: "own"}
 	requireDenied(t, m.platform.Create(t.Context(), sm), "platform may not get Secret own")
 	reader := as(t, shared.Management, "reader")
 	createObject(t, object(t, "rbac.authorization.k8s.io/v1", "Role", "own",

@@ -10,14 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // The methods of this file are parts of TestAdmission_InManagementCluster.
 
 const needsZone = "spec.schedule.timezone is required"
 
-func withoutZone(name string) *v1alpha1.ScheduledMachine {
+func withoutZone(name string) *v1beta1.ScheduledMachine {
 	sm := withCron(name)
 	sm.Spec.Schedule.Timezone = ""
 	return sm
@@ -29,18 +29,18 @@ func (m users) testNewZones(t *testing.T) {
 	})
 	days, hours := []string{"mon"}, []string{"19-6"}
 	for name, tt := range map[string]struct {
-		schedule v1alpha1.Schedule
+		schedule v1beta1.Schedule
 		programs []string
-		priority v1alpha1.HostPriority
+		priority v1beta1.HostPriority
 		accepted bool
 	}{
-		"days and hours":                {schedule: v1alpha1.Schedule{DaysOfWeek: days, HoursOfDay: hours}},
-		"windows":                       {schedule: v1alpha1.Schedule{Windows: []v1alpha1.Window{{DaysOfWeek: days, HoursOfDay: hours}}}},
+		"days and hours":                {schedule: v1beta1.Schedule{DaysOfWeek: days, HoursOfDay: hours}},
+		"windows":                       {schedule: v1beta1.Schedule{Windows: []v1beta1.Window{{DaysOfWeek: days, HoursOfDay: hours}}}},
 		"no hours":                      {},
-		"programs with normal priority": {v1alpha1.Schedule{Cron: "* 1 * * *"}, []string{"idea"}, v1alpha1.HostPriorityNormal, false},
-		"idle priority":                 {v1alpha1.Schedule{Cron: "* 1 * * *"}, nil, v1alpha1.HostPriorityIdle, false},
-		"a server":                      {v1alpha1.Schedule{Cron: "* 1 * * *"}, nil, v1alpha1.HostPriorityNormal, true},
-		"a reference":                   {schedule: v1alpha1.Schedule{APIVersion: "spotschedules.5spot.finos.org/v1", Kind: "Freeze", Name: "a"}, accepted: true},
+		"programs with normal priority": {v1beta1.Schedule{Cron: "* 1 * * *"}, []string{"idea"}, v1beta1.HostPriorityNormal, false},
+		"idle priority":                 {v1beta1.Schedule{Cron: "* 1 * * *"}, nil, v1beta1.HostPriorityIdle, false},
+		"a server":                      {v1beta1.Schedule{Cron: "* 1 * * *"}, nil, v1beta1.HostPriorityNormal, true},
+		"a reference":                   {schedule: v1beta1.Schedule{APIVersion: "spotschedules.5spot.finos.org/v1", Kind: "Freeze", Name: "a"}, accepted: true},
 	} {
 		sm := withoutZone("new")
 		sm.Spec.Schedule, sm.Spec.KillIfCommands, sm.Spec.HostPriority = tt.schedule, tt.programs, tt.priority
@@ -68,7 +68,7 @@ func (m users) testNewZones(t *testing.T) {
 }
 
 func (m users) testStoredZones(t *testing.T) {
-	patch := func(as client.Client, sm *v1alpha1.ScheduledMachine, spec string) error {
+	patch := func(as client.Client, sm *v1beta1.ScheduledMachine, spec string) error {
 		return as.Patch(t.Context(), sm, mergePatch("spec: {"+spec+"}"))
 	}
 	t.Log("an owner replaces a machine that has the earlier default with its manifest")
@@ -91,7 +91,7 @@ func (m users) testStoredZones(t *testing.T) {
 
 	t.Log("a restored machine needs no zone")
 	restored := withoutZone("restored")
-	restored.Finalizers = []string{v1alpha1.Finalizer}
+	restored.Finalizers = []string{v1beta1.Finalizer}
 	require.NoError(t, m.platform.Create(t.Context(), restored))
 	require.NoError(t, m.owner.Delete(t.Context(), restored))
 	require.NoError(t, m.controller.Patch(t.Context(), restored, mergePatch("metadata: {finalizers: null}")))

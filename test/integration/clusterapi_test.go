@@ -14,14 +14,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
 // providerObjects returns the bootstrap and the infrastructure object of a ScheduledMachine.
-func providerObjects(t *testing.T, sm *v1alpha1.ScheduledMachine) []*unstructured.Unstructured {
+func providerObjects(t *testing.T, sm *v1beta1.ScheduledMachine) []*unstructured.Unstructured {
 	t.Helper()
 	bootstrap, err := capi.Bootstrap(sm)
 	require.NoError(t, err)
@@ -35,9 +35,9 @@ func providerObjects(t *testing.T, sm *v1alpha1.ScheduledMachine) []*unstructure
 func TestDeletion_DeletesObjectsWithoutMachine(t *testing.T) {
 	l, ctx := newEnvironment(t)
 	sm := testenv.ScheduledMachine("orphans", "127.0.10.1")
-	sm.Spec.MachineTemplate = &v1alpha1.MachineTemplate{Labels: map[string]string{"example.org/team": "not a label's value"}}
+	sm.Spec.MachineTemplate = &v1beta1.MachineTemplate{Labels: map[string]string{"example.org/team": "not a label's value"}}
 	create(t, l, sm)
-	awaitPhase(t, l, sm, v1alpha1.PhaseError)
+	awaitPhase(t, l, sm, v1beta1.PhaseError)
 	kubectl(t, l.Management, "get -n team-a k0sworkerconfig/orphans remotemachine/orphans")
 	remove(t, l, sm)
 	for _, object := range providerObjects(t, sm) {
@@ -51,18 +51,18 @@ func TestMigration_OfMachineOfRustVersion(t *testing.T) {
 	sm := testenv.ScheduledMachine("rust", "127.0.10.2", "java")
 	sm.Spec.ClusterName = "old"
 	create(t, l, sm)
-	awaitPhase(t, l, sm, v1alpha1.PhasePending) // without the Cluster, the controller creates no Machine
+	awaitPhase(t, l, sm, v1beta1.PhasePending) // without the Cluster, the controller creates no Machine
 	machine := capi.Machine(sm)
 	for _, object := range append(providerObjects(t, sm), machine) {
 		object.SetAnnotations(nil)
 		object.SetLabels(nil)
-		object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(sm, v1alpha1.GroupVersion.WithKind("ScheduledMachine"))})
+		object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(sm, v1beta1.GroupVersion.WithKind("ScheduledMachine"))})
 		require.NoError(t, l.Admin.Create(ctx, object))
 	}
 	require.NoError(t, stubk0smotron.CreateCluster(ctx, l.Admin, client.ObjectKey{Namespace: sm.Namespace, Name: "old"}, l.Child.Kubeconfig))
-	awaitPhase(t, l, sm, v1alpha1.PhaseActive)
+	awaitPhase(t, l, sm, v1beta1.PhaseActive)
 	require.Eventually(t, func() bool { // the migration is retried after conflicts with Cluster API
-		return machineOf(t, l, sm.Name).GetAnnotations()[v1alpha1.OwnerUIDAnnotation] != ""
+		return machineOf(t, l, sm.Name).GetAnnotations()[v1beta1.OwnerUIDAnnotation] != ""
 	}, waitTimeout, poll)
 	got := machineOf(t, l, sm.Name)
 	require.Equal(t, machine.GetUID(), got.GetUID())
@@ -96,13 +96,13 @@ func TestDrain_WaitsForBudgetUntilRuleSkipsPods(t *testing.T) {
 	sm := testenv.ScheduledMachine("drained", "127.0.10.4")
 	active(t, l, sm)
 	patchSpec(t, l, sm, `{"schedule":{"enabled":false},"gracefulShutdownTimeout":"0s","nodeDrainTimeout":"1h"}`)
-	awaitCondition(t, l, sm, v1alpha1.ConditionShuttingDown, metav1.ConditionTrue, v1alpha1.ReasonDraining,
+	awaitCondition(t, l, sm, v1beta1.ConditionShuttingDown, metav1.ConditionTrue, v1beta1.ReasonDraining,
 		"The disruption budget app-127.0.10.4 needs 3 healthy pods and has 3 currently: default/")
 
 	require.NoError(t, l.Admin.Create(ctx, object(t, "cluster.x-k8s.io/v1beta2", "MachineDrainRule", "skip", `spec: {drain: {behavior: Skip},
-		machines: [{selector: {matchLabels: {`+v1alpha1.ScheduledMachineLabel+`: drained}}}],
+		machines: [{selector: {matchLabels: {`+v1beta1.ScheduledMachineLabel+`: drained}}}],
 		pods: [{selector: {matchLabels: {app: 127.0.10.4}}, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: default}}}]}`)))
-	awaitPhase(t, l, sm, v1alpha1.PhaseDisabled)
+	awaitPhase(t, l, sm, v1beta1.PhaseDisabled)
 	require.Empty(t, childNode(t, l, sm.Name).UID)
 }
 
@@ -118,10 +118,10 @@ func TestChildCluster_FollowsSecretAndIsCleanedAfterLastMachine(t *testing.T) {
 		require.NoError(t, l.Admin.Patch(ctx, secret, mergePatch(fmt.Sprintf(`{"stringData":{"value":%q}}`, kubeconfig))))
 	}
 	store(bytes.Replace(l.Child.Kubeconfig, []byte("client-key-data:"), []byte("tokenFile:"), 1))
-	awaitCondition(t, l, sm, v1alpha1.ConditionChildClusterReachable, metav1.ConditionFalse, "NotConnected", "users[].user.tokenFile")
+	awaitCondition(t, l, sm, v1beta1.ConditionChildClusterReachable, metav1.ConditionFalse, "NotConnected", "users[].user.tokenFile")
 	store(l.Child.Kubeconfig)
-	awaitCondition(t, l, sm, v1alpha1.ConditionChildClusterReachable, metav1.ConditionTrue, "Connected")
-	awaitCondition(t, l, sm, v1alpha1.ConditionAgentReady, metav1.ConditionFalse, v1alpha1.ReasonInstalling)
+	awaitCondition(t, l, sm, v1beta1.ConditionChildClusterReachable, metav1.ConditionTrue, "Connected")
+	awaitCondition(t, l, sm, v1beta1.ConditionAgentReady, metav1.ConditionFalse, v1beta1.ReasonInstalling)
 
 	const configMap = " -n 5spot-system configmap/reclaim-agent-last" + waitFlag
 	kubectl(t, l.Child, "wait --for=create"+configMap) // the condition may precede it

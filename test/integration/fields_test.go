@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -31,7 +31,7 @@ func testThisVersion(t *testing.T) {
 	t.Log("an unknown field in a stored template is a warning, until that template is edited")
 	await(t, stored, "reason:UnknownFields", "unknown field spec.strict.release")
 	patch(t, stored, "metadata: {annotations: null}") // as kubectl replace does
-	await(t, stored, v1alpha1.ToleratedTemplatesAnnotation+":")
+	await(t, stored, v1beta1.ToleratedTemplatesAnnotation+":")
 	patch(t, stored, "spec: {schedule: {enabled: true}, infrastructureSpec: {spec: {port: 22}}}")
 	await(t, stored, "phase:Active", "reason:UnknownFields")
 	patch(t, stored, "spec: {bootstrapSpec: {spec: {version: v1.34.2+k0s.0}}}")

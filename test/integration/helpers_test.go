@@ -19,39 +19,39 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
 // create creates a ScheduledMachine. The test deletes it at its end.
-func create(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
+func create(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine) {
 	t.Helper()
 	require.NoError(t, l.Admin.Create(t.Context(), sm))
 	t.Cleanup(func() { remove(t, l, sm) })
 }
 
 // active creates a ScheduledMachine and waits until it is Active. Its pods exist by then.
-func active(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
+func active(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine) {
 	t.Helper()
 	create(t, l, sm)
-	awaitPhase(t, l, sm, v1alpha1.PhaseActive)
+	awaitPhase(t, l, sm, v1beta1.PhaseActive)
 }
 
 // remove deletes a ScheduledMachine. It sets the kill switch first, because a PodDisruptionBudget
 // blocks the drain.
-func remove(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
+func remove(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine) {
 	t.Helper()
 	ctx := context.Background()
 	require.NoError(t, client.IgnoreNotFound(l.Admin.Patch(ctx, sm.DeepCopy(), mergePatch("spec: {killSwitch: true}"))))
 	require.NoError(t, client.IgnoreNotFound(l.Admin.Delete(ctx, sm)))
 	require.Eventually(t, func() bool {
-		return apierrors.IsNotFound(l.Admin.Get(ctx, client.ObjectKeyFromObject(sm), &v1alpha1.ScheduledMachine{}))
+		return apierrors.IsNotFound(l.Admin.Get(ctx, client.ObjectKeyFromObject(sm), &v1beta1.ScheduledMachine{}))
 	}, waitTimeout, poll, "the ScheduledMachine is not deleted")
 }
 
-func awaitPhase(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, want v1alpha1.Phase) {
+func awaitPhase(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine, want v1beta1.Phase) {
 	t.Helper()
 	eventually(t, func(c *assert.CollectT) {
 		status := read(t, l, sm).Status
@@ -60,7 +60,7 @@ func awaitPhase(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMach
 }
 
 // awaitCondition waits for a condition whose message contains the texts.
-func awaitCondition(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, kind string, status metav1.ConditionStatus, reason string, texts ...string) {
+func awaitCondition(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine, kind string, status metav1.ConditionStatus, reason string, texts ...string) {
 	t.Helper()
 	eventually(t, func(c *assert.CollectT) {
 		got := meta.FindStatusCondition(read(t, l, sm).Status.Conditions, kind)
@@ -71,14 +71,14 @@ func awaitCondition(t *testing.T, l *testenv.Environment, sm *v1alpha1.Scheduled
 	})
 }
 
-func patchSpec(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine, spec string) {
+func patchSpec(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine, spec string) {
 	t.Helper()
 	require.NoError(t, l.Admin.Patch(t.Context(), sm.DeepCopy(), mergePatch(`{"spec":`+spec+`}`)))
 }
 
-func read(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) *v1alpha1.ScheduledMachine {
+func read(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine) *v1beta1.ScheduledMachine {
 	t.Helper()
-	got := &v1alpha1.ScheduledMachine{}
+	got := &v1beta1.ScheduledMachine{}
 	require.NoError(t, l.Admin.Get(context.Background(), client.ObjectKeyFromObject(sm), got))
 	return got
 }
@@ -99,7 +99,7 @@ func machineOf(t *testing.T, l *testenv.Environment, name string) *unstructured.
 }
 
 // reclaimEvents counts the EmergencyReclaim events of a ScheduledMachine.
-func reclaimEvents(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) int {
+func reclaimEvents(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine) int {
 	t.Helper()
 	var events corev1.EventList
 	require.NoError(t, l.Admin.List(t.Context(), &events, client.MatchingFields{"involvedObject.uid": string(sm.UID), "reason": "EmergencyReclaim"}))

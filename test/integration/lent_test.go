@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
@@ -33,7 +33,7 @@ func TestLentMachine_FromJoinToReclaim(t *testing.T) {
 	_, err := w.Write([]byte("users: [{name: kubelet-bootstrap, user: {token: abc123.0123456789abcdef}}]"))
 	require.NoError(t, errors.Join(err, w.Close()))
 	sm := testenv.ScheduledMachine("lent", "127.0.25.1", "java")
-	sm.Annotations = map[string]string{v1alpha1.AgentCheckAnnotation: v1alpha1.AgentCheckCurrentList}
+	sm.Annotations = map[string]string{v1beta1.AgentCheckAnnotation: v1beta1.AgentCheckCurrentList}
 	require.NoError(t, l.Admin.Create(ctx, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: sm.Namespace, Name: sm.Name}, Type: childcluster.SecretType,
 		StringData: map[string]string{"value": "write_files:\n- content: " + base64.StdEncoding.EncodeToString(packed.Bytes())},
@@ -51,7 +51,7 @@ func TestLentMachine_FromJoinToReclaim(t *testing.T) {
 }
 
 // The taint is patched and the label is applied, by the same field manager.
-func testAgentTaint(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
+func testAgentTaint(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine) {
 	awaitTaint := func(want bool) {
 		t.Helper()
 		require.Eventually(t, func() bool { return childcluster.NodeOf(childNode(t, l, sm.Name)).NotArmed == want }, waitTimeout, poll)
@@ -70,17 +70,17 @@ func testAgentTaint(t *testing.T, l *testenv.Environment, sm *v1alpha1.Scheduled
 }
 
 // The controller uses server-side apply, so it neither removes nor overwrites labels of others.
-func testAgentLabel(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
+func testAgentLabel(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine) {
 	kata := `{"apiVersion":"v1","kind":"Node","metadata":{"name":"lent","labels":{"kata":"true"}}}`
 	require.NoError(t, l.ChildAdmin.Patch(t.Context(), childNode(t, l, sm.Name), client.RawPatch(types.ApplyPatchType, []byte(kata)), client.FieldOwner("kata-deploy")))
 	for _, step := range []struct{ byHand, reason, left string }{
-		{"-", v1alpha1.ReasonInstalling, ""},
-		{"=enabled", v1alpha1.ReasonInstalling, "enabled"},
-		{"=never", v1alpha1.ReasonLabelRefused, "never"},
+		{"-", v1beta1.ReasonInstalling, ""},
+		{"=enabled", v1beta1.ReasonInstalling, "enabled"},
+		{"=never", v1beta1.ReasonLabelRefused, "never"},
 	} {
 		kubectl(t, l.Child, "label --overwrite node lent "+reclaim.LabelAgent+step.byHand)
 		patchSpec(t, l, sm, `{"killIfCommands":["java"]}`)
-		awaitCondition(t, l, sm, v1alpha1.ConditionAgentReady, metav1.ConditionFalse, step.reason)
+		awaitCondition(t, l, sm, v1beta1.ConditionAgentReady, metav1.ConditionFalse, step.reason)
 		eventually(t, func(c *assert.CollectT) { // the reason Installing may precede the label
 			require.Equal(c, cmp.Or(step.left, "enabled"), childNode(t, l, sm.Name).Labels[reclaim.LabelAgent])
 		})
@@ -88,7 +88,7 @@ func testAgentLabel(t *testing.T, l *testenv.Environment, sm *v1alpha1.Scheduled
 		patchSpec(t, l, sm, `{"killIfCommands":null}`)
 		eventually(t, func(c *assert.CollectT) {
 			node := childNode(t, l, sm.Name)
-			require.Nil(c, meta.FindStatusCondition(read(t, l, sm).Status.Conditions, v1alpha1.ConditionAgentReady))
+			require.Nil(c, meta.FindStatusCondition(read(t, l, sm).Status.Conditions, v1beta1.ConditionAgentReady))
 			require.NotContains(c, node.Annotations, reclaim.LabelProjectedBy)
 			require.Equal(c, step.left, node.Labels[reclaim.LabelAgent])
 			require.Equal(c, "true", node.Labels["kata"])
@@ -97,10 +97,10 @@ func testAgentLabel(t *testing.T, l *testenv.Environment, sm *v1alpha1.Scheduled
 }
 
 // The API server would reject a record with the zero time, and an event with a long note.
-func testInvalidRequest(t *testing.T, l *testenv.Environment, sm *v1alpha1.ScheduledMachine) {
+func testInvalidRequest(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMachine) {
 	kubectl(t, l.Child, "label node lent "+reclaim.LabelAgent+"-")
 	patchSpec(t, l, sm, `{"killIfCommands":["java"]}`)
-	awaitCondition(t, l, sm, v1alpha1.ConditionAgentReady, metav1.ConditionFalse, v1alpha1.ReasonInstalling)
+	awaitCondition(t, l, sm, v1beta1.ConditionAgentReady, metav1.ConditionFalse, v1beta1.ReasonInstalling)
 	record := reclaimMachine(t, l, sm, request[0], reclaim.AnnotationRequestedAt+"=0001-01-01T00:00:00Z",
 		reclaim.AnnotationReason+"=\x1b[2Jprocess-match: %s%n\n\u202e"+strings.Repeat("<script>", 5000))
 	require.True(t, record.RequestedAt.Equal(&record.ObservedAt))

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/stored"
@@ -108,7 +108,7 @@ func testOrigin(t *testing.T, o origin) {
 	if o.version == "v1beta1" {
 		await(t, lent, "reason:KataNotSupported", "TimeBasedSpotSchedule always is active", "afterReclaim:DisableSchedule")
 	}
-	await(t, machine, "uid:"+string(uid), v1alpha1.OwnerUIDAnnotation)
+	await(t, machine, "uid:"+string(uid), v1beta1.OwnerUIDAnnotation)
 	require.Nil(t, machine.GetDeletionTimestamp())
 }
 
@@ -126,14 +126,14 @@ func (o origin) definition(t *testing.T) string {
 // the Machine.
 func joinAsBefore(t *testing.T, u *unstructured.Unstructured, rust bool) *unstructured.Unstructured {
 	t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, sm))
 	machine := capi.Machine(sm)
 	if rust {
 		machine.SetAnnotations(nil)
 		machine.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(u, u.GroupVersionKind())})
 	}
-	for _, from := range []v1alpha1.ObjectTemplate{sm.Spec.BootstrapSpec, sm.Spec.InfrastructureSpec} {
+	for _, from := range []v1beta1.ObjectTemplate{sm.Spec.BootstrapSpec, sm.Spec.InfrastructureSpec} {
 		createObject(t, object(t, from.APIVersion, from.Kind, sm.Name, "spec: "+string(from.Spec.Raw)))
 	}
 	await(t, createObject(t, machine), "nodeRef:")

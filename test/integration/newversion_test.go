@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
@@ -19,7 +19,7 @@ func TestManual_NewVersionsApplyToTheNextMachine(t *testing.T) {
 	other := testenv.ScheduledMachine("elsewhere", "127.1.9.3")
 	other.Spec.ClusterName = "another"
 	create(t, shared, other)
-	machines := []*v1alpha1.ScheduledMachine{testenv.ScheduledMachine("ws-1", "127.1.9.1"), testenv.ScheduledMachine("ws-2", "127.1.9.2")}
+	machines := []*v1beta1.ScheduledMachine{testenv.ScheduledMachine("ws-1", "127.1.9.1"), testenv.ScheduledMachine("ws-2", "127.1.9.2")}
 	for _, sm := range machines {
 		sm.Spec.GracefulShutdownTimeout = "0s"
 		sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"version":"v1.30.1+k0s.0","args":["--debug"]}`)
@@ -39,16 +39,16 @@ func TestManual_NewVersionsApplyToTheNextMachine(t *testing.T) {
 			now := read(t, shared, sm)
 			require.JSONEq(c, `{"version":"v1.31.1+k0s.0","args":["--debug"]}`, string(now.Spec.BootstrapSpec.Spec.Raw))
 			require.Equal(c, now.Generation, now.Status.ObservedGeneration)
-			require.Equal(c, v1alpha1.PhaseActive, now.Status.Phase)
+			require.Equal(c, v1beta1.PhaseActive, now.Status.Phase)
 		})
-		awaitCondition(t, shared, sm, v1alpha1.ConditionTemplatesValid, metav1.ConditionTrue, v1alpha1.ReasonAccepted)
+		awaitCondition(t, shared, sm, v1beta1.ConditionTemplatesValid, metav1.ConditionTrue, v1beta1.ReasonAccepted)
 	}
 	require.Equal(t, before, uids())
 
 	patchSpec(t, shared, machines[0], `{"enabled":false}`)
-	awaitPhase(t, shared, machines[0], v1alpha1.PhaseDisabled)
+	awaitPhase(t, shared, machines[0], v1beta1.PhaseDisabled)
 	patchSpec(t, shared, machines[0], `{"enabled":true}`)
-	awaitPhase(t, shared, machines[0], v1alpha1.PhaseActive)
+	awaitPhase(t, shared, machines[0], v1beta1.PhaseActive)
 	require.Regexp(t, `^v1\.31\.1\+k0s\.0 .*5spot`, sh(t, "kubectl -n team-a get k0sworkerconfig ws-1 -o jsonpath='{.spec.version} {.spec.preK0sCommands}'"))
 	require.Contains(t, sh(t, "kubectl -n team-a get remotemachine ws-1 -o jsonpath={.spec.cleanUpCommands}"), "5spot")
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
@@ -29,15 +29,15 @@ func TestProtection_SmallestManifestJoinsWithTheLimitedKubeconfig(t *testing.T) 
 	startController(t, account)
 
 	sm := testenv.ScheduledMachine("protected", "127.1.9.1", "java")
-	sm.Spec.KubeconfigSecretRef = &v1alpha1.SecretKeyReference{Name: "protection", Key: "config"}
+	sm.Spec.KubeconfigSecretRef = &v1beta1.SecretKeyReference{Name: "protection", Key: "config"}
 	require.NoError(t, shared.Admin.Create(t.Context(), sm))
-	awaitCondition(t, shared, sm, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonPoliciesForbidden)
+	awaitCondition(t, shared, sm, v1beta1.ConditionReady, metav1.ConditionFalse, v1beta1.ReasonPoliciesForbidden)
 	sh(t, child+"create clusterrolebinding 5spot-policies --clusterrole=5spot-policies --user=5spot")
-	awaitCondition(t, shared, sm, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonNoPodSecurity)
+	awaitCondition(t, shared, sm, v1beta1.ConditionReady, metav1.ConditionFalse, v1beta1.ReasonNoPodSecurity)
 	require.Nil(t, read(t, shared, sm).Status.MachineRef)
 
 	sh(t, restore)
-	awaitPhase(t, shared, sm, v1alpha1.PhaseActive)
+	awaitPhase(t, shared, sm, v1beta1.PhaseActive)
 	bootstrap, err := capi.BootstrapOf(sm, nil)
 	require.NoError(t, err)
 	await(t, bootstrap)

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -103,6 +103,6 @@ func TestDeletion_WithForbiddenKind(t *testing.T) {
 	sm := testenv.ScheduledMachine("forbidden", "127.0.7.4")
 	sm.Spec.InfrastructureSpec.Kind = "RemoteCluster"
 	create(t, l, sm)
-	awaitPhase(t, l, sm, v1alpha1.PhaseError)
+	awaitPhase(t, l, sm, v1beta1.PhaseError)
 	kubectl(t, l.Management, "delete sm forbidden -n team-a"+waitFlag)
 }

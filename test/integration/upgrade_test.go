@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/framework/process"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
@@ -58,7 +58,7 @@ func TestUpgrade_KeepsMachinesAndReclaims(t *testing.T) {
 	awaitProtected(t, e.lend(t, 1)[0])
 	awaitRemoved(t, shared, leaving)
 	// Without evictions, the drain would take its timeout of an hour.
-	awaitPhase(t, shared, drained, v1alpha1.PhaseInactive)
+	awaitPhase(t, shared, drained, v1beta1.PhaseInactive)
 
 	awaitProtected(t, kept)
 	require.Equal(t, keptUID, machineOf(t, shared, kept.Name).GetUID(), "the upgrade must not replace a lent Machine")
@@ -67,7 +67,7 @@ func TestUpgrade_KeepsMachinesAndReclaims(t *testing.T) {
 	awaitRemoved(t, shared, reclaimed) // the upgrade must not return a reclaimed machine
 	patch(t, held, `{"metadata":{"annotations":{"5spot.finos.org/release":"`+awaitRemoved(t, shared, held).ID+`"}}}`)
 	reclaimProtected(t, kept)
-	awaitPhase(t, shared, held, v1alpha1.PhaseActive)
+	awaitPhase(t, shared, held, v1beta1.PhaseActive)
 	sh(t, "rm -r cache; kubectl delete scheduledmachines --all --timeout=2m")
 }
 
@@ -97,7 +97,7 @@ func (e *upgrade) run(t *testing.T, program string) {
 }
 
 // lend returns machines that are Active, with an armed agent on each.
-func (e *upgrade) lend(t *testing.T, count int) (machines []*v1alpha1.ScheduledMachine) {
+func (e *upgrade) lend(t *testing.T, count int) (machines []*v1beta1.ScheduledMachine) {
 	t.Helper()
 	for range count {
 		e.hosts++
@@ -107,7 +107,7 @@ func (e *upgrade) lend(t *testing.T, count int) (machines []*v1alpha1.ScheduledM
 		machines = append(machines, sm)
 	}
 	for _, sm := range machines {
-		awaitPhase(t, shared, sm, v1alpha1.PhaseActive)
+		awaitPhase(t, shared, sm, v1beta1.PhaseActive)
 		const armed = `{"state":"armed","mode":"proc-connector","configHash":"2373b52873d1cf0e","version":"v0"}`
 		require.NoError(t, annotate(t, shared, sm.Name, sm.Name, reclaim.AnnotationAgentState+"="+armed))
 	}
@@ -121,7 +121,7 @@ func (e *upgrade) lendServer(t *testing.T) (requireKept func()) {
 	e.hosts++
 	sm := testenv.ScheduledMachine(fmt.Sprint("upgraded-", e.hosts), fmt.Sprint("127.1.0.", e.hosts))
 	sm.Spec.GracefulShutdownTimeout = "0s"
-	sm.Spec.NodeTaints = []v1alpha1.NodeTaint{{Key: "batch", Effect: corev1.TaintEffectNoSchedule}}
+	sm.Spec.NodeTaints = []v1beta1.NodeTaint{{Key: "batch", Effect: corev1.TaintEffectNoSchedule}}
 	tainted := func() bool {
 		return slices.Contains(childNode(t, shared, sm.Name).Spec.Taints, corev1.Taint{Key: "batch", Effect: corev1.TaintEffectNoSchedule})
 	}
@@ -155,19 +155,19 @@ func install(t *testing.T, tree source.Tree) {
 }
 
 // awaitProtected waits until the controller has found the agent armed, and the Node takes pods.
-func awaitProtected(t *testing.T, sm *v1alpha1.ScheduledMachine) {
+func awaitProtected(t *testing.T, sm *v1beta1.ScheduledMachine) {
 	t.Helper()
 	patch(t, sm, fmt.Sprintf("spec: {priority: %d}", sm.Generation)) // the new generation shows that this controller is up
 	eventually(t, func(c *assert.CollectT) {
 		status, node := read(t, shared, sm).Status, childNode(t, shared, sm.Name)
-		agent := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAgentReady)
-		require.True(c, status.Phase == v1alpha1.PhaseActive && agent != nil && agent.Status == "True" && agent.ObservedGeneration >= sm.Generation, "%+v", status)
+		agent := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionAgentReady)
+		require.True(c, status.Phase == v1beta1.PhaseActive && agent != nil && agent.Status == "True" && agent.ObservedGeneration >= sm.Generation, "%+v", status)
 		require.True(c, node.UID != "" && !childcluster.NodeOf(node).NotArmed)
 	})
 }
 
 // reclaimProtected has the running controller remove a machine.
-func reclaimProtected(t *testing.T, sm *v1alpha1.ScheduledMachine) {
+func reclaimProtected(t *testing.T, sm *v1beta1.ScheduledMachine) {
 	t.Helper()
 	awaitProtected(t, sm)
 	reclaimMachine(t, shared, sm, request[:2]...)

@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/systemdnode"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
@@ -127,17 +127,17 @@ func TestWakeForWork_OpensAndClosesSchedulesInSteps(t *testing.T) {
 	first.SetName("desks-1")
 	patch(t, first, fmt.Sprintf(`spec: {timezone: UTC, hoursOfDay: ["%d"]}`, time.Now().UTC().Add(12*time.Hour).Hour()))
 	sm := testenv.ScheduledMachine(workDesk, "127.1.49.1")
-	sm.Spec.Schedule = v1alpha1.Schedule{APIVersion: first.GetAPIVersion(), Kind: first.GetKind(), Name: first.GetName()}
+	sm.Spec.Schedule = v1beta1.Schedule{APIVersion: first.GetAPIVersion(), Kind: first.GetKind(), Name: first.GetName()}
 	sm.Spec.GracefulShutdownTimeout = "0s"
 	create(t, l, sm)
-	awaitPhase(t, l, sm, v1alpha1.PhaseInactive)
+	awaitPhase(t, l, sm, v1beta1.PhaseInactive)
 	waiting := j.addPod("waiting", func(*corev1.Pod) {})
 	j.leaves(31, "true false", "a pod waits")
 	j.leaves(100, "true false", "the hours have not begun")
-	require.Equal(t, v1alpha1.PhaseInactive, read(t, l, sm).Status.Phase)
+	require.Equal(t, v1beta1.PhaseInactive, read(t, l, sm).Status.Phase)
 
 	patch(t, first, `spec: {hoursOfDay: ["0-23"]}`)
-	awaitPhase(t, l, sm, v1alpha1.PhaseActive)
+	awaitPhase(t, l, sm, v1beta1.PhaseActive)
 	j.leaves(114, "true false", "the first step gets its time")
 	j.leaves(115, "true true", "the pod still waits")
 
@@ -148,7 +148,7 @@ func TestWakeForWork_OpensAndClosesSchedulesInSteps(t *testing.T) {
 	j.deletePod(elsewhere)
 	j.leaves(174, "true false", "more work may follow")
 	j.leaves(175, "false false", "the work is done")
-	awaitPhase(t, l, sm, v1alpha1.PhaseInactive)
+	awaitPhase(t, l, sm, v1beta1.PhaseInactive)
 
 	systemdnode.WriteFiles(t, j.dir, map[string]string{"token": "revoked"})
 	out, err := j.run(176)

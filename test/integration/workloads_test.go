@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -63,13 +63,13 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 		job := documentedJob(t, "render")
 		job.Spec.Completions, job.Spec.Parallelism = new(int32(1)), new(int32(1))
 		require.NoError(t, l.ChildAdmin.Create(ctx, job))
-		var machines [10]*v1alpha1.ScheduledMachine
+		var machines [10]*v1beta1.ScheduledMachine
 		for i := range machines {
 			machines[i] = testenv.ScheduledMachine(fmt.Sprint("ws-job-", i), fmt.Sprint("127.0.27.", i), "java")
 			create(t, l, machines[i])
 		}
 		for _, sm := range machines {
-			awaitPhase(t, l, sm, v1alpha1.PhaseActive)
+			awaitPhase(t, l, sm, v1beta1.PhaseActive)
 			require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "render-", sm.Name), mergePatch(killedLongAgo)))
 			require.NoError(t, annotate(t, l, sm.Name, sm.Name, request...))
 		}

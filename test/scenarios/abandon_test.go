@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/test/sim"
@@ -28,10 +28,10 @@ func TestHostWithVolumes_IsAbandonedOnlyWhenItIsKnownToBeOff(t *testing.T) {
 		d.w.StartController(sim.Flags{})
 		d.w.Pass(time.Hour)
 		d.w.ChildUp()
-		d.awaitCondition("HostAway=True/HostAway", v1alpha1.HostOffAnnotation)
+		d.awaitCondition("HostAway=True/HostAway", v1beta1.HostOffAnnotation)
 		require.False(t, d.machineDeleted() || d.nodeGone())
 
-		d.annotate(d.SM(), v1alpha1.HostOffAnnotation, `"`+childcluster.NodeOf(d.Node()).Since.UTC().Format(time.RFC3339)+`"`)
+		d.annotate(d.SM(), v1beta1.HostOffAnnotation, `"`+childcluster.NodeOf(d.Node()).Since.UTC().Format(time.RFC3339)+`"`)
 		d.w.Await("it is abandoned", 5*time.Minute, d.machineDeleted)
 	})
 }

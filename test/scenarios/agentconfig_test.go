@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -40,7 +40,7 @@ func TestAgentConfig_FollowsKillIfCommands(t *testing.T) {
 		d.awaitCondition("AgentReady=False/StateUnreadable", "")
 		d.w.ChildDown()
 		d.spec(specNoAgent)
-		d.awaitCondition("AgentReady=Unknown/"+v1alpha1.ReasonUnreachable, "")
+		d.awaitCondition("AgentReady=Unknown/"+v1beta1.ReasonUnreachable, "")
 		d.w.ChildUp()
 		d.awaitAgentRemoved()
 		d.awaitCondition("AgentReady=/", "")

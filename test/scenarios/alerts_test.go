@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -75,7 +75,7 @@ func (d hostFixture) monitor() *monitor {
 }
 
 func connections(h *sim.Host) (connected, lost int) {
-	if h.Condition(v1alpha1.ConditionChildClusterReachable).Reason == v1alpha1.ReasonNotConnected {
+	if h.Condition(v1beta1.ConditionChildClusterReachable).Reason == v1beta1.ReasonNotConnected {
 		return 0, 1
 	}
 	return 1, 0

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/test/sim"
@@ -37,7 +37,7 @@ func TestMachineAlone_KeepsItsAgentAndIsDrainedAfterAnHour(t *testing.T) {
 				d.blockEvictions()
 				d.forceDelete()
 				d.staysLent(59 * time.Minute)
-				require.NotEmpty(t, d.Events()[v1alpha1.ReasonScheduledMachineGone])
+				require.NotEmpty(t, d.Events()[v1beta1.ReasonScheduledMachineGone])
 				d.w.Pass(3 * time.Minute)
 				require.True(t, d.Node().Spec.Unschedulable)
 				require.Equal(t, d.Capacity, d.Containers(), "the PodDisruptionBudget counts")
@@ -67,11 +67,11 @@ func TestMachineAlone_RequestIsHeardIfANewScheduledMachineCannotAdoptIt(t *testi
 	eachLent(t, "", map[string]func(hostFixture){
 		"it names another cluster": func(d hostFixture) {
 			d.w.StopController()
-			d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.ClusterName = "other" })
+			d.w.Add(d.Name, func(sm *v1beta1.ScheduledMachine) { sm.Spec.ClusterName = "other" })
 			d.w.StartController(sim.Flags{})
 		},
 		"the bootstrap object is foreign": func(d hostFixture) {
-			d.annotate(d.WorkerConfig(), v1alpha1.OwnerUIDAnnotation, `"other"`)
+			d.annotate(d.WorkerConfig(), v1beta1.OwnerUIDAnnotation, `"other"`)
 			d.add("")
 		},
 	}, func(t *testing.T, d hostFixture, create func(hostFixture)) {
@@ -105,7 +105,7 @@ func TestMachineAlone_WaitsWhileItIsPausedAndCanBeReclaimed(t *testing.T) {
 		d.annotate(d.Machine(), "cluster.x-k8s.io/paused", `""`)
 		d.forceDelete()
 		d.staysLent(2 * time.Hour)
-		require.NotContains(t, d.Events()[v1alpha1.ReasonPaused][0], "ScheduledMachine")
+		require.NotContains(t, d.Events()[v1beta1.ReasonPaused][0], "ScheduledMachine")
 		d.Start(sim.Program)
 		d.await("the host is clean", d.Clean)
 		require.False(t, d.machineDeleted())
@@ -114,9 +114,9 @@ func TestMachineAlone_WaitsWhileItIsPausedAndCanBeReclaimed(t *testing.T) {
 
 func TestMachineAlone_OtherMachinesStay(t *testing.T) {
 	eachLent(t, specNoAgent, map[string]string{
-		"without the annotation": `{"metadata":{"annotations":{"` + v1alpha1.OwnerUIDAnnotation + `":null}}}`,
-		"without the label":      `{"metadata":{"labels":{"` + v1alpha1.ScheduledMachineLabel + `":null}}}`,
-		"a copy of a Machine":    `{"metadata":{"labels":{"` + v1alpha1.ScheduledMachineLabel + `":"ws-2"}}}`,
+		"without the annotation": `{"metadata":{"annotations":{"` + v1beta1.OwnerUIDAnnotation + `":null}}}`,
+		"without the label":      `{"metadata":{"labels":{"` + v1beta1.ScheduledMachineLabel + `":null}}}`,
+		"a copy of a Machine":    `{"metadata":{"labels":{"` + v1beta1.ScheduledMachineLabel + `":"ws-2"}}}`,
 	}, func(_ *testing.T, permanent hostFixture, patch string) {
 		lent := permanent.other("ws-2").add("")
 		lent.AwaitLent(5 * time.Minute)
@@ -160,7 +160,7 @@ func TestMachineAlone_WaitsForASilentHostWithVolumes(t *testing.T) {
 		d.w.Pass(2 * time.Hour)
 		require.False(t, d.machineDeleted() || childcluster.NodeOf(d.Node()).OutOfService)
 
-		command := regexp.MustCompile(`annotate --overwrite machine ws-1 (\S+)=(\S+)`).FindStringSubmatch(d.Events()[v1alpha1.ReasonHostAway][0])
+		command := regexp.MustCompile(`annotate --overwrite machine ws-1 (\S+)=(\S+)`).FindStringSubmatch(d.Events()[v1beta1.ReasonHostAway][0])
 		d.annotate(d.Machine(), command[1], `"`+command[2]+`"`)
 		d.await("the volume is released", func() bool { return childcluster.NodeOf(d.Node()).OutOfService })
 		d.PowerOn()
@@ -204,7 +204,7 @@ func TestStuckDeletion_KeepsASilentNodeWithVolumes(t *testing.T) {
 		require.NoError(t, d.w.Management.Delete(t.Context(), d.Machine().DeepCopy()))
 		d.w.Always("the Node keeps its volume", time.Hour, func() bool { return !d.nodeGone() && !childcluster.NodeOf(d.Node()).OutOfService })
 		d.awaitCondition("ShuttingDown=True/InfrastructureStuck", "")
-		d.annotate(d.SM(), v1alpha1.HostOffAnnotation, `"`+childcluster.NodeOf(d.Node()).Since.UTC().Format(time.RFC3339)+`"`)
+		d.annotate(d.SM(), v1beta1.HostOffAnnotation, `"`+childcluster.NodeOf(d.Node()).Since.UTC().Format(time.RFC3339)+`"`)
 		d.await("the Node is gone", d.nodeGone)
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -20,7 +20,7 @@ func TestBadEntry_KeepsTheMachineOutUntilItIsCorrected(t *testing.T) {
 		"not joined yet":  func(d hostFixture) { d.addRefusing(""); d.spec(specPattern) },
 	}, func(_ *testing.T, d hostFixture, _ string, begin func(hostFixture)) {
 		begin(d)
-		d.awaitKeptOut(v1alpha1.ReasonInvalidEntry, `spec.killIfCommands[1]: "studio*": is a pattern`)
+		d.awaitKeptOut(v1beta1.ReasonInvalidEntry, `spec.killIfCommands[1]: "studio*": is a pattern`)
 		d.Close(sim.Program)
 		d.spec(`"killIfCommands":["idea","studio"],` + specOpen)
 		d.AwaitLent(time.Minute)
@@ -29,10 +29,10 @@ func TestBadEntry_KeepsTheMachineOutUntilItIsCorrected(t *testing.T) {
 
 func TestBadEntry_ALentMachineKeepsItsListAndCanLeave(t *testing.T) {
 	eachLent(t, specNoGrace, map[string]func(hostFixture){
-		"reclaim":     func(d hostFixture) { d.Start(sim.Program); d.awaitOut(v1alpha1.PhaseDisabled) },
-		"schedule":    func(d hostFixture) { d.spec(specClosed); d.awaitOut(v1alpha1.PhaseError) },
-		"disabled":    func(d hostFixture) { d.spec(specDisabled); d.awaitOut(v1alpha1.PhaseDisabled) },
-		"kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1alpha1.PhaseTerminated) },
+		"reclaim":     func(d hostFixture) { d.Start(sim.Program); d.awaitOut(v1beta1.PhaseDisabled) },
+		"schedule":    func(d hostFixture) { d.spec(specClosed); d.awaitOut(v1beta1.PhaseError) },
+		"disabled":    func(d hostFixture) { d.spec(specDisabled); d.awaitOut(v1beta1.PhaseDisabled) },
+		"kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1beta1.PhaseTerminated) },
 		"deletion":    func(d hostFixture) { d.delete(); d.awaitOut("") },
 	}, func(t *testing.T, d hostFixture, end func(hostFixture)) {
 		d.spec(specPattern)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -24,13 +24,13 @@ var stories = map[string]func(hostFixture){
 	"reclaim": func(d hostFixture) {
 		machine := d.Machine().GetUID()
 		d.Start(sim.Program)
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 		d.staysOut()
 		d.requireEvents(1, "EmergencyReclaim")
 		require.Equal(d.t, machine, d.SM().Status.Reclaim.MachineUID)
 		require.False(d.t, d.SM().Spec.IsEnabled())
 	},
-	"kill switch":     func(d hostFixture) { d.spec(specKill); d.awaitOut(v1alpha1.PhaseTerminated) },
+	"kill switch":     func(d hostFixture) { d.spec(specKill); d.awaitOut(v1beta1.PhaseTerminated) },
 	"deletion":        func(d hostFixture) { d.delete(); d.awaitOut("") },
 	"cancelled drain": func(d hostFixture) { d.beginDrain(); d.spec(specOpen); d.AwaitLent(time.Minute); d.staysIn() },
 	"drain that times out without SSH": func(d hostFixture) {
@@ -38,16 +38,16 @@ var stories = map[string]func(hostFixture){
 		d.spec(`"nodeDrainTimeout":"90s"`)
 		d.beginDrain()
 		d.w.Pass(90 * time.Second)
-		d.isEmptyUntilSSHAnswers(v1alpha1.PhaseInactive)
+		d.isEmptyUntilSSHAnswers(v1beta1.PhaseInactive)
 	},
 	"kill switch without SSH": func(d hostFixture) {
 		d.Move("ws-9")
 		d.spec(specKill)
-		d.isEmptyUntilSSHAnswers(v1alpha1.PhaseTerminated)
+		d.isEmptyUntilSSHAnswers(v1beta1.PhaseTerminated)
 	},
 }
 
-func (d hostFixture) isEmptyUntilSSHAnswers(then v1alpha1.Phase) {
+func (d hostFixture) isEmptyUntilSSHAnswers(then v1beta1.Phase) {
 	d.t.Helper()
 	d.w.Pass(70 * time.Second)
 	require.True(d.t, d.isEmpty())

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -48,7 +48,7 @@ func TestDeadPods_AreDeletedWithTheirMachine(t *testing.T) {
 		"abandoned host": func(d hostFixture) {
 			d.Move("ws-9")
 			d.spec(specClosed)
-			d.annotate(d.SM(), v1alpha1.AbandonAnnotation, `"`+string(d.Machine().GetUID())+`"`)
+			d.annotate(d.SM(), v1beta1.AbandonAnnotation, `"`+string(d.Machine().GetUID())+`"`)
 		},
 	}
 	for name, spec := range map[string]string{"named after the Machine": "", "named after the host": specHostname} {
@@ -66,7 +66,7 @@ func TestDeadPods_AreDeletedWithTheirMachine(t *testing.T) {
 func TestDeadPods_AreDeletedAfterUseSystemHostnameWasRemoved(t *testing.T) {
 	withLent(t, specHostname, func(t *testing.T, d hostFixture) {
 		d.spec(specClosed + "," + specNoGrace + `,"bootstrapSpec":{"spec":{"useSystemHostname":null}}`)
-		d.awaitOut(v1alpha1.PhaseInactive)
+		d.awaitOut(v1beta1.PhaseInactive)
 		d.spec(specOpen)
 		d.AwaitLent(5 * time.Minute)
 		require.NotEqual(t, d.Node().Name, d.SM().Status.LastHost.NodeName)
@@ -121,7 +121,7 @@ func TestDeadPods_FailureIsNeitherShownNorRetried(t *testing.T) {
 			})
 			d.w.Await("the next Machine exists", 4*time.Second, func() bool { return d.Machine() != nil })
 			d.w.Always("the status has no error", 3*time.Second, func() bool {
-				return d.Phase() != v1alpha1.PhaseError && d.Condition(v1alpha1.ConditionReady).Reason != v1alpha1.ReasonAPIError
+				return d.Phase() != v1beta1.PhaseError && d.Condition(v1beta1.ConditionReady).Reason != v1beta1.ReasonAPIError
 			})
 			require.NotEmpty(t, attempts)
 			for name, count := range attempts {

@@ -25,7 +25,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -127,7 +127,7 @@ func (d hostFixture) other(name string) hostFixture { return hostFixture{d.w.Hos
 
 // add creates the ScheduledMachine.
 func (d hostFixture) add(spec string) hostFixture {
-	d.w.Add(d.Name, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.DaysOfWeek = []string{"mon", "tue"} })
+	d.w.Add(d.Name, func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.DaysOfWeek = []string{"mon", "tue"} })
 	d.spec(spec)
 	return d
 }
@@ -154,11 +154,11 @@ func (d hostFixture) annotateNode(key, value string) {
 func (d hostFixture) request() { d.annotateNode(reclaim.AnnotationRequested, "true") }
 
 // reclaim requests a removal, and waits until it is complete.
-func (d hostFixture) reclaim() *v1alpha1.ReclaimStatus {
+func (d hostFixture) reclaim() *v1beta1.ReclaimStatus {
 	d.t.Helper()
 	d.request()
 	d.w.Await("the Node is gone", time.Second, d.nodeGone)
-	d.awaitOut(v1alpha1.PhaseDisabled)
+	d.awaitOut(v1beta1.PhaseDisabled)
 	return d.SM().Status.Reclaim
 }
 
@@ -233,7 +233,7 @@ func (d hostFixture) awaitCondition(want, text string) {
 
 // awaitOut waits for a phase, and until nothing of the machine is left. The phase of a
 // ScheduledMachine that is gone is "".
-func (d hostFixture) awaitOut(phase v1alpha1.Phase) {
+func (d hostFixture) awaitOut(phase v1beta1.Phase) {
 	d.t.Helper()
 	d.AwaitPhase(phase, time.Minute)
 	d.await("Machine, Node, pods, ConfigMap and k0s are gone", func() bool {

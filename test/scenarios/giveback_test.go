@@ -12,12 +12,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
-func namedAfterHost(sm *v1alpha1.ScheduledMachine) {
+func namedAfterHost(sm *v1beta1.ScheduledMachine) {
 	sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"version":"v1.37.0+k0s.0","useSystemHostname":true}`)
 }
 
@@ -72,7 +72,7 @@ func TestRequest_ThatWaitsIsReported(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.w.Allow(sim.RuleNodeGone, sim.RuleOwnerFirst)
 		d.w.Lent(d.Name)
-		waiting := func() bool { return d.Condition(v1alpha1.ConditionReclaimWaiting).Status == metav1.ConditionTrue }
+		waiting := func() bool { return d.Condition(v1beta1.ConditionReclaimWaiting).Status == metav1.ConditionTrue }
 		repair := d.answer("get Node", sim.Answer{Refuse: apierrors.NewServiceUnavailable("overloaded")})
 		d.Start(sim.Program)
 		require.Greater(t, d.w.Await("the request is reported", 12*time.Second, waiting), 10*time.Second)
@@ -80,7 +80,7 @@ func TestRequest_ThatWaitsIsReported(t *testing.T) {
 		require.EqualValues(t, 1, d.w.Metric("fivespot_reclaim_requests_waiting"))
 
 		repair()
-		d.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
+		d.AwaitPhase(v1beta1.PhaseDisabled, time.Minute)
 		require.False(t, waiting())
 		require.Zero(t, d.w.Metric("fivespot_reclaim_requests_waiting"))
 	})
@@ -91,9 +91,9 @@ func TestFailedCleanUp_KeepsReadyFalse(t *testing.T) {
 		fail, repair func(hostFixture)
 		reason       string
 	}{
-		"power cut":   {hostFixture.PowerOff, hostFixture.PowerOn, v1alpha1.ReasonHostSilent},
-		"new address": {func(d hostFixture) { d.Move("new") }, func(d hostFixture) { d.Edit(sim.Address("new")) }, v1alpha1.ReasonHostSilent},
-		"login fails": {func(d hostFixture) { d.Break(sim.NoLogin) }, func(hostFixture) {}, v1alpha1.ReasonKubeletRuns},
+		"power cut":   {hostFixture.PowerOff, hostFixture.PowerOn, v1beta1.ReasonHostSilent},
+		"new address": {func(d hostFixture) { d.Move("new") }, func(d hostFixture) { d.Edit(sim.Address("new")) }, v1beta1.ReasonHostSilent},
+		"login fails": {func(d hostFixture) { d.Break(sim.NoLogin) }, func(hostFixture) {}, v1beta1.ReasonKubeletRuns},
 	} {
 		for _, guarded := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, guarded=%t", name, guarded), func(t *testing.T) {
@@ -101,18 +101,18 @@ func TestFailedCleanUp_KeepsReadyFalse(t *testing.T) {
 					if !guarded {
 						d.Break(sim.NoGuard)
 					}
-					if tt.reason == v1alpha1.ReasonKubeletRuns {
+					if tt.reason == v1beta1.ReasonKubeletRuns {
 						d.Break(sim.EarlierGuard) // a later one stops the kubelet when the Node is deleted
 					}
 					d.w.Lent(d.Name)
-					ready := func() bool { return d.Condition(v1alpha1.ConditionReady).Status == metav1.ConditionTrue }
+					ready := func() bool { return d.Condition(v1beta1.ConditionReady).Status == metav1.ConditionTrue }
 					honest := func() bool { return d.Clean() || !ready() }
 					d.Start(sim.Program)
-					d.AwaitPhase(v1alpha1.PhaseEmergencyRemove, time.Second)
+					d.AwaitPhase(v1beta1.PhaseEmergencyRemove, time.Second)
 					tt.fail(d)
-					d.AwaitPhase(v1alpha1.PhaseDisabled, 5*time.Minute)
-					require.Equal(t, tt.reason, d.Condition(v1alpha1.ConditionHostNotClean).Reason)
-					require.Equal(t, v1alpha1.ReasonHostNotClean, d.Condition(v1alpha1.ConditionReady).Reason)
+					d.AwaitPhase(v1beta1.PhaseDisabled, 5*time.Minute)
+					require.Equal(t, tt.reason, d.Condition(v1beta1.ConditionHostNotClean).Reason)
+					require.Equal(t, v1beta1.ReasonHostNotClean, d.Condition(v1beta1.ConditionReady).Reason)
 					d.w.KillLeader()
 					d.w.Always("Ready is False while k0s is on the host", 10*time.Minute, honest)
 					tt.repair(d)
@@ -129,7 +129,7 @@ func TestCleanUp_IsNotDoubtedBecauseOfLaggingNode(t *testing.T) {
 	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.w.Lag("Node", 30*time.Second)
 		d.Edit(onlyAtNoon)
-		d.w.Always("the host is not reported", 7*time.Minute, func() bool { return d.Condition(v1alpha1.ConditionHostNotClean).Status == "" })
+		d.w.Always("the host is not reported", 7*time.Minute, func() bool { return d.Condition(v1beta1.ConditionHostNotClean).Status == "" })
 		require.True(t, d.Clean())
 	})
 }
@@ -141,7 +141,7 @@ func TestRestoreOfManagement_FreesHostsThatBackupLacks(t *testing.T) {
 		lost := []*sim.Host{w.Add("closed", onlyAtNoon), w.Add("hostname", onlyAtNoon, namedAfterHost)}
 		restore := w.BackUpManagement()
 		for _, h := range lost {
-			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
+			h.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
 			h.AwaitLent(5 * time.Minute)
 		}
 		lost = append(lost, w.Lent("newer"))

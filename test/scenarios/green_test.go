@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -53,8 +53,8 @@ func TestGreen_APIErrorThatPersistsIsReportedOnce(t *testing.T) {
 		d.w.Pass(time.Hour)
 		require.Equal(t, before, d.SM(), "the status is written once")
 		require.Equal(t, 1.0, d.w.Metric(failing))
-		require.Equal(t, v1alpha1.ReasonAPIError, blocked(d.Host))
-		d.requireEvents(1, v1alpha1.ReasonAPIError)
+		require.Equal(t, v1beta1.ReasonAPIError, blocked(d.Host))
+		d.requireEvents(1, v1beta1.ReasonAPIError)
 
 		stop()
 		stop = d.answer(request, sim.Answer{Refuse: fail("another cause")})
@@ -70,8 +70,8 @@ func TestGreen_APIErrorThatPersistsIsReportedOnce(t *testing.T) {
 // Most machines wait in the join queue between their attempts, and those reconciles succeed.
 func TestGreen_FleetIsNotRewrittenWhileAWebhookFails(t *testing.T) {
 	each(t, map[string]func(string) error{
-		v1alpha1.ReasonAPIError: webhookDown,
-		v1alpha1.ReasonRefused:  func(text string) error { return apierrors.NewForbidden(schema.GroupResource{}, "", errors.New(text)) },
+		v1beta1.ReasonAPIError: webhookDown,
+		v1beta1.ReasonRefused:  func(text string) error { return apierrors.NewForbidden(schema.GroupResource{}, "", errors.New(text)) },
 	}, func(t *testing.T, d hostFixture, reason string, fail func(string) error) {
 		stop := failWith(d.w, "create RemoteMachine", 10*time.Second, fail)
 		hosts := make([]*sim.Host, 20)
@@ -109,13 +109,13 @@ func TestGreen_ConflictsAndShortErrorsChangeNothing(t *testing.T) {
 	}, func(t *testing.T, d hostFixture, f fault) {
 		stop := d.answer("patch ScheduledMachine", sim.Answer{Refuse: f.err})
 		before := d.SM().Status
-		d.annotate(d.SM(), v1alpha1.HoldAnnotation, `"outdated"`)
+		d.annotate(d.SM(), v1beta1.HoldAnnotation, `"outdated"`)
 		d.w.Pass(f.lasts)
-		require.Contains(t, d.SM().Annotations, v1alpha1.HoldAnnotation, "its removal fails")
+		require.Contains(t, d.SM().Annotations, v1beta1.HoldAnnotation, "its removal fails")
 		stop()
 		d.w.Pass(time.Minute)
 		require.Equal(t, before, d.SM().Status)
-		d.requireEvents(0, v1alpha1.ReasonAPIError)
+		d.requireEvents(0, v1beta1.ReasonAPIError)
 	})
 }
 
@@ -125,7 +125,7 @@ func TestGreen_StatusThatCannotBeWrittenHasAnEventAndAnAlert(t *testing.T) {
 		d.spec(`"priority":1`)
 		d.w.Pass(5 * time.Minute)
 		require.Equal(t, 1.0, d.w.Metric(failing))
-		d.requireEvents(1, v1alpha1.ReasonAPIError)
+		d.requireEvents(1, v1beta1.ReasonAPIError)
 	})
 }
 
@@ -162,7 +162,7 @@ func TestGreen_NodeThatTakesNoPodsIsNotReady(t *testing.T) {
 func TestGreen_NodeWithoutAnAgentIsNotReady(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.Break(sim.NoAgentImage)
-		d.add("").AwaitPhase(v1alpha1.PhaseActive, time.Minute)
+		d.add("").AwaitPhase(v1beta1.PhaseActive, time.Minute)
 		d.w.Pass(2 * time.Minute)
 		d.awaitCondition("Ready=False/AgentNotArmed", "no armed agent")
 	})
@@ -181,8 +181,8 @@ func TestGreen_OrdinaryDaysRaiseNoAlert(t *testing.T) {
 			return blocked(healthy)+blocked(off)+blocked(late)+blocked(leaves) == ""
 		})
 		for _, h := range []*sim.Host{healthy, off, late, leaves} {
-			require.Empty(t, h.Events()[v1alpha1.ReasonAPIError], h.Name)
-			require.Equal(t, metav1.ConditionTrue, h.Condition(v1alpha1.ConditionReady).Status, h.Name)
+			require.Empty(t, h.Events()[v1beta1.ReasonAPIError], h.Name)
+			require.Equal(t, metav1.ConditionTrue, h.Condition(v1beta1.ConditionReady).Status, h.Name)
 		}
 		require.Equal(t, 1, late.Reclaims())
 	})

@@ -8,24 +8,24 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
-const keyMismatch = "Ready=False/" + v1alpha1.ReasonHostKeyMismatch
+const keyMismatch = "Ready=False/" + v1beta1.ReasonHostKeyMismatch
 
-func (d hostFixture) recordedKey() string { return d.SM().Annotations[v1alpha1.HostKeyAnnotation] }
+func (d hostFixture) recordedKey() string { return d.SM().Annotations[v1beta1.HostKeyAnnotation] }
 
 func (d hostFixture) ownKey() string { return d.Name + ":22 ssh-ed25519 " + d.Key().Fingerprint }
 
 func (d hostFixture) setKey(value string) {
-	d.annotate(d.SM(), v1alpha1.HostKeyAnnotation, strconv.Quote(value))
+	d.annotate(d.SM(), v1beta1.HostKeyAnnotation, strconv.Quote(value))
 }
 
 func (d hostFixture) endLoan() {
 	d.t.Helper()
 	d.spec(specClosed + "," + specNoGrace)
-	d.awaitOut(v1alpha1.PhaseInactive)
+	d.awaitOut(v1beta1.PhaseInactive)
 }
 
 func TestHostKey_AnotherKeyKeepsTheMachineOutUntilItIsAccepted(t *testing.T) {
@@ -35,7 +35,7 @@ func TestHostKey_AnotherKeyKeepsTheMachineOutUntilItIsAccepted(t *testing.T) {
 		d.endLoan()
 		d.Break(sim.OtherHostKey)
 		d.spec(specOpen)
-		d.awaitKeptOut(v1alpha1.ReasonHostKeyMismatch, first)
+		d.awaitKeptOut(v1beta1.ReasonHostKeyMismatch, first)
 		require.Nil(t, d.WorkerConfig())
 
 		d.setKey(regexp.MustCompile(`host-key=(.*)' --field-manager=5spot`).FindStringSubmatch(d.SM().Status.Message)[1])
@@ -52,7 +52,7 @@ func TestHostKey_MustBeProvedOnlyIfItIsRecorded(t *testing.T) {
 		d.endLoan()
 		d.setKey(d.ownKey())
 		d.spec(specOpen)
-		d.awaitKeptOut(v1alpha1.ReasonHostKeyMismatch, "proves no host key")
+		d.awaitKeptOut(v1beta1.ReasonHostKeyMismatch, "proves no host key")
 		d.Repair(sim.NoKeyExchange)
 		d.AwaitLent(2 * time.Minute)
 	})
@@ -68,7 +68,7 @@ func TestHostKey_RemovesAMachineThatHasNotJoined(t *testing.T) {
 		d.Break(sim.OtherHostKey)
 		d.w.Await("the Machine is deleted", 31*time.Second, d.machineDeleted)
 		d.Close(sim.Program)
-		d.awaitKeptOut(v1alpha1.ReasonHostKeyMismatch, d.Key().Fingerprint)
+		d.awaitKeptOut(v1beta1.ReasonHostKeyMismatch, d.Key().Fingerprint)
 		require.True(t, d.Clean())
 	})
 }
@@ -104,7 +104,7 @@ func TestHostKey_DoesNotAffectALoanOrItsEnd(t *testing.T) {
 	eachLent(t, specNoGrace, map[string]func(hostFixture){
 		"schedule":    hostFixture.endLoan,
 		"reclaim":     func(d hostFixture) { d.reclaim() },
-		"kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1alpha1.PhaseTerminated) },
+		"kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1beta1.PhaseTerminated) },
 		"deletion":    func(d hostFixture) { d.delete(); d.awaitOut("") },
 	}, func(t *testing.T, d hostFixture, end func(hostFixture)) {
 		recorded := d.recordedKey()
@@ -132,7 +132,7 @@ func TestHostKey_AnOperatorsValueIsCheckedFirstAndKept(t *testing.T) {
 		d.add(specClosed).setKey(given)
 		d.Break(sim.OtherHostKey)
 		d.spec(specOpen)
-		d.awaitKeptOut(v1alpha1.ReasonHostKeyMismatch, given)
+		d.awaitKeptOut(v1beta1.ReasonHostKeyMismatch, given)
 		d.Repair(sim.OtherHostKey)
 		d.AwaitLent(2 * time.Minute)
 		require.Equal(t, given, d.recordedKey())
@@ -142,9 +142,9 @@ func TestHostKey_AnOperatorsValueIsCheckedFirstAndKept(t *testing.T) {
 func TestHostKey_IsRecordedAgainAndARefusalBlocksNothing(t *testing.T) {
 	withLent(t, "", func(t *testing.T, d hostFixture) {
 		allow := d.forbid("patch ScheduledMachine")
-		d.annotate(d.SM(), v1alpha1.HostKeyAnnotation, "null") // as kubectl replace does
+		d.annotate(d.SM(), v1beta1.HostKeyAnnotation, "null") // as kubectl replace does
 		d.staysIn()
-		require.Equal(t, v1alpha1.PhaseActive, d.Phase())
+		require.Equal(t, v1beta1.PhaseActive, d.Phase())
 		allow()
 		d.await("it is recorded", func() bool { return d.recordedKey() == d.ownKey() })
 	})

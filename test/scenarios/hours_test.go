@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/test/sim"
@@ -83,7 +83,7 @@ func TestHostWithoutSSH_IsReportedWhileItsKubeletReports(t *testing.T) {
 		d.Move("ws-9")
 		d.spec(leave)
 		d.monitor().awaitAlert(30 * time.Minute)
-		require.Equal(t, v1alpha1.ReasonHostAway, blocked(d.Host))
+		require.Equal(t, v1beta1.ReasonHostAway, blocked(d.Host))
 		require.Contains(t, status.NeedsPerson(&d.SM().Status, time.Now()).Message, "its kubelet reports")
 		before := d.SM().ResourceVersion
 		d.w.Pass(10 * time.Minute)
@@ -126,7 +126,7 @@ func TestHostThatIsOff_IsNotReportedAtAnyMomentOfAShutdown(t *testing.T) {
 					d.w.At(time.Now().Add(moment), func() { stop(d) })
 					d.w.At(time.Now().Add(30*time.Minute), d.PowerOn)
 					d.monitor().staysQuiet(45 * time.Minute)
-					d.awaitOut(v1alpha1.PhaseInactive)
+					d.awaitOut(v1beta1.PhaseInactive)
 				})
 			}
 		})
@@ -152,7 +152,7 @@ func TestHostWithoutSSH_StaysReportedWithoutTheChildCluster(t *testing.T) {
 		d.Move("ws-9")
 		d.spec(leave)
 		d.w.Pass(20 * time.Minute)
-		reported := func() bool { return blocked(d.Host) == v1alpha1.ReasonHostAway }
+		reported := func() bool { return blocked(d.Host) == v1beta1.ReasonHostAway }
 		d.w.StartController(sim.Flags{})
 		d.w.Always("it is reported after a restart", 2*time.Minute, reported)
 		d.w.ChildDown()
@@ -179,7 +179,7 @@ func TestHostThatFallsAsleepBeforeAnOutage_IsNotReported(t *testing.T) {
 		d.w.ChildDown()
 		d.w.At(time.Now().Add(15*time.Minute), d.w.ChildUp)
 		for range 8 {
-			d.w.Always("the host is not reported", 4*time.Minute, func() bool { return blocked(d.Host) != v1alpha1.ReasonHostAway })
+			d.w.Always("the host is not reported", 4*time.Minute, func() bool { return blocked(d.Host) != v1beta1.ReasonHostAway })
 			d.w.StartController(sim.Flags{})
 		}
 	})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -20,7 +20,7 @@ func TestFailedJoin_NamesItsCauseUntilItIsReplaced(t *testing.T) {
 		require.Contains(t, message, "Try: ssh")
 		d.w.Always("the message stays", 13*time.Minute, func() bool { return d.SM().Status.Message == message })
 		d.w.Await("it is replaced", 5*time.Minute, func() bool { return d.Joins() == 2 })
-		require.Contains(t, d.Condition(v1alpha1.ConditionReplacement).Message, message)
+		require.Contains(t, d.Condition(v1beta1.ConditionReplacement).Message, message)
 	})
 }
 
@@ -44,7 +44,7 @@ func TestCorrection_RetriesAMachineWithoutANodeAtOnce(t *testing.T) {
 		d.Repair(tt.defect)
 		d.AwaitLent(3 * time.Minute)
 		require.Equal(t, 2, d.Joins())
-		require.Empty(t, d.Condition(v1alpha1.ConditionReplacement))
+		require.Empty(t, d.Condition(v1beta1.ConditionReplacement))
 	})
 }
 
@@ -58,7 +58,7 @@ func TestCorrection_KeepsOtherMachines(t *testing.T) {
 		"an earlier version created it": func(d hostFixture) {
 			d.Break(sim.NoRegistration)
 			d.add("").w.Pass(time.Minute)
-			d.patch(d.w.Management, d.Machine(), `{"metadata":{"annotations":{"`+v1alpha1.JoinSpecAnnotation+`":null}}}`)
+			d.patch(d.w.Management, d.Machine(), `{"metadata":{"annotations":{"`+v1beta1.JoinSpecAnnotation+`":null}}}`)
 		},
 		"its host is off": func(d hostFixture) {
 			d.Break(sim.NoRegistration)

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -22,13 +22,13 @@ func TestAddress_HasOneMachineAtATime(t *testing.T) {
 		if first.Machine() == nil {
 			first, second = second, first
 		}
-		require.Equal(t, v1alpha1.PhaseActive, first.Phase())
+		require.Equal(t, v1beta1.PhaseActive, first.Phase())
 		require.Zero(t, second.Joins())
-		require.Contains(t, second.Condition(v1alpha1.ConditionAddressInUse).Message, "ScheduledMachine "+first.Name)
+		require.Contains(t, second.Condition(v1beta1.ConditionAddressInUse).Message, "ScheduledMachine "+first.Name)
 
-		first.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(false) })
-		second.AwaitPhase(v1alpha1.PhaseActive, 10*time.Minute)
-		require.Empty(t, second.Condition(v1alpha1.ConditionAddressInUse))
+		first.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(false) })
+		second.AwaitPhase(v1beta1.PhaseActive, 10*time.Minute)
+		require.Empty(t, second.Condition(v1beta1.ConditionAddressInUse))
 	})
 }
 
@@ -48,8 +48,8 @@ func addCluster(t *testing.T, w *sim.World, namespace string) {
 }
 
 // withoutIsolation lets the machine of another tenant join, whose child cluster is not simulated.
-func withoutIsolation(sm *v1alpha1.ScheduledMachine) {
-	sm.Spec.HostIsolation = v1alpha1.HostIsolationNone
+func withoutIsolation(sm *v1beta1.ScheduledMachine) {
+	sm.Spec.HostIsolation = v1beta1.HostIsolationNone
 }
 
 func TestAddress_KeepsTenantsApart(t *testing.T) {
@@ -98,7 +98,7 @@ func TestRush_KeepsTheProviderBusy(t *testing.T) {
 		var alone time.Duration
 		for i := range 10 {
 			h := w.Add(fmt.Sprint("alone-", i))
-			alone += w.Await("it is Active", time.Minute, func() bool { return h.Phase() == v1alpha1.PhaseActive }) / 10
+			alone += w.Await("it is Active", time.Minute, func() bool { return h.Phase() == v1beta1.PhaseActive }) / 10
 			w.Add(fmt.Sprint("off-", i)).PowerOff()
 		}
 		var hosts []*sim.Host
@@ -108,7 +108,7 @@ func TestRush_KeepsTheProviderBusy(t *testing.T) {
 		}
 		budget := time.Duration(machines) * alone / workers
 		took := w.Await("all are Active", budget, func() bool {
-			for len(hosts) > 0 && hosts[0].Phase() == v1alpha1.PhaseActive {
+			for len(hosts) > 0 && hosts[0].Phase() == v1beta1.PhaseActive {
 				hosts = hosts[1:]
 			}
 			return len(hosts) == 0
@@ -127,7 +127,7 @@ func TestAddress_ReusedByDHCPStrandsNoMachine(t *testing.T) {
 		d.w.Add("ws-2", sim.Address("ws-1"))
 		d.w.Await("both run pods", 20*time.Minute, func() bool { return d.Joins() == 2 && fleet{d.Host, second}.takePods() })
 		require.Equal(t, 1, second.Joins())
-		require.Contains(t, second.Events()[v1alpha1.ConditionAddressInUse][0], "Machine ws-1 has joined at the address ws-1:22")
+		require.Contains(t, second.Events()[v1beta1.ConditionAddressInUse][0], "Machine ws-1 has joined at the address ws-1:22")
 	})
 }
 
@@ -141,7 +141,7 @@ func TestAddress_MachineMappedToAnotherNodeIsReplacedWhenThatIsGone(t *testing.T
 		d.Start(sim.Program)
 		d.w.Await("it has a new Machine", 25*time.Minute, func() bool { return second.Joins() == 2 })
 		second.AwaitLent(2 * time.Minute)
-		require.Empty(t, second.Condition(v1alpha1.ConditionNodeIdentityMismatch))
+		require.Empty(t, second.Condition(v1beta1.ConditionNodeIdentityMismatch))
 	})
 }
 

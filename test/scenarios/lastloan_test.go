@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -25,7 +25,7 @@ func TestKubeletRuns_IsAboutTheLastLoan(t *testing.T) {
 		d.spec(edit.after)
 		d.w.KillLeader()
 		d.w.Always("it is reported", 10*time.Minute, func() bool {
-			return d.Condition(v1alpha1.ConditionHostNotClean).Reason == v1alpha1.ReasonKubeletRuns
+			return d.Condition(v1beta1.ConditionHostNotClean).Reason == v1beta1.ReasonKubeletRuns
 		})
 	})
 }

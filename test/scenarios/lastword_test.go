@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -108,7 +108,7 @@ func TestOutage_RecordAndHoldFollowAStoredRequest(t *testing.T) {
 			d.w.Pass(length)
 			require.True(t, d.podsEnded())
 			repair()
-			d.awaitOut(v1alpha1.PhaseDisabled)
+			d.awaitOut(v1beta1.PhaseDisabled)
 			require.Equal(t, reclaim.ProcessMatch(sim.Program), d.SM().Status.Reclaim.Reason)
 			d.requireEvents(1, "EmergencyReclaim")
 			d.Close(sim.Program)
@@ -155,7 +155,7 @@ func TestOutage_SparesAProgramThatAlreadyRan(t *testing.T) {
 	eachLent(t, "", outages(), func(_ *testing.T, d hostFixture, begin outage) {
 		d.Start("blender")
 		d.spec(`"killIfCommands":["idea","blender"]`)
-		d.awaitCondition("AgentReady=True/"+v1alpha1.ReasonAlreadyRunning, "blender")
+		d.awaitCondition("AgentReady=True/"+v1beta1.ReasonAlreadyRunning, "blender")
 		begin(d)
 		d.w.Always("the pods run", 10*time.Minute, d.podsRun)
 		d.Close("blender")

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -16,7 +16,7 @@ const (
 	specOtherUser  = `"infrastructureSpec":{"spec":{"user":"lender"}}`
 	notProvisioned = `"initialization":{"provisioned":false}`
 	ownedByMachine = `{"metadata":{"ownerReferences":[{"apiVersion":"cluster.x-k8s.io/v1beta2","kind":"Machine","name":"ws-1","uid":"m","controller":true}]}}`
-	joinWasRetried = `{"metadata":{"annotations":{"` + v1alpha1.JoinAttemptAnnotation + `":"2026-01-01T00:00:00Z"}}}`
+	joinWasRetried = `{"metadata":{"annotations":{"` + v1beta1.JoinAttemptAnnotation + `":"2026-01-01T00:00:00Z"}}}`
 )
 
 // leaveRemoteMachine makes the creation of the Machine fail, and calls meanwhile while the controller
@@ -44,7 +44,7 @@ func (d hostFixture) setRemoteStatus(fields string) {
 }
 
 func (d hostFixture) forgetJoinSpec() {
-	d.annotate(d.RemoteMachine(), v1alpha1.JoinSpecAnnotation, "null")
+	d.annotate(d.RemoteMachine(), v1beta1.JoinSpecAnnotation, "null")
 }
 
 func TestLeftOverRemoteMachine_IsReplaced(t *testing.T) {
@@ -57,7 +57,7 @@ func TestLeftOverRemoteMachine_IsReplaced(t *testing.T) {
 			d.spec(specOtherUser)
 		},
 		"deleted with an earlier ScheduledMachine": func(d hostFixture) {
-			d.annotate(d.RemoteMachine(), v1alpha1.OwnerUIDAnnotation, `"earlier"`)
+			d.annotate(d.RemoteMachine(), v1beta1.OwnerUIDAnnotation, `"earlier"`)
 			d.deleteRemoteMachine()
 		},
 	}, func(t *testing.T, d hostFixture, _ string, change func(hostFixture)) {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestCommEntry_ReachesTheAgentAsANameOnly(t *testing.T) {
@@ -17,7 +17,7 @@ func TestCommEntry_ReachesTheAgentAsANameOnly(t *testing.T) {
 		require.Equal(t, []string{"code", "idea"}, config.MatchCommands)
 		require.Equal(t, []string{"idea"}, config.MatchArgvSubstrings)
 		d.Start("code")
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 		require.Equal(t, "process-match: code", d.SM().Status.Reclaim.Reason)
 	})
 }
@@ -31,6 +31,6 @@ func TestCommEntry_IsToleratedWhileTheScreenIsLocked(t *testing.T) {
 		d.Lock()
 		d.AwaitLent(10 * time.Minute)
 		d.Unlock()
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 	})
 }

@@ -10,15 +10,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 func withAgentCheck(value string) sim.Edit {
-	return func(sm *v1alpha1.ScheduledMachine) {
-		metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1alpha1.AgentCheckAnnotation, value)
+	return func(sm *v1beta1.ScheduledMachine) {
+		metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1beta1.AgentCheckAnnotation, value)
 	}
 }
 
@@ -27,7 +27,7 @@ func TestNoAgent_NoPodsUntilTheImageCanBePulled(t *testing.T) {
 		"the Node registers with the taint": `{"useSystemHostname":true}`,
 		"the controller adds the taint":     `{"args":["--profile=gpu"]}`,
 	}, func(t *testing.T, d hostFixture, _ string, bootstrap string) {
-		d.w.Add(d.Name, withAgentCheck("of"), func(sm *v1alpha1.ScheduledMachine) { sm.Spec.BootstrapSpec.Spec.Raw = []byte(bootstrap) })
+		d.w.Add(d.Name, withAgentCheck("of"), func(sm *v1beta1.ScheduledMachine) { sm.Spec.BootstrapSpec.Spec.Raw = []byte(bootstrap) })
 		d.Break(sim.NoAgentImage)
 		d.w.Pass(5 * time.Second)
 		d.w.Lag("Machine", time.Minute) // with its nodeRef
@@ -35,17 +35,17 @@ func TestNoAgent_NoPodsUntilTheImageCanBePulled(t *testing.T) {
 		d.w.Lag("Machine", 0)
 		require.Contains(t, d.SM().Status.Message, "no armed agent")
 		require.True(t, metrics.MachineOf(&d.SM().Status).Unarmed)
-		require.Contains(t, d.Condition(v1alpha1.ConditionAgentReady).Message, `ignored, because it is "of"`)
+		require.Contains(t, d.Condition(v1beta1.ConditionAgentReady).Message, `ignored, because it is "of"`)
 
 		d.w.KillLeader()
 		d.w.Await("the host is clean", 3*time.Minute, d.Clean)
-		d.AwaitPhase(v1alpha1.PhasePending, time.Minute)
+		d.AwaitPhase(v1beta1.PhasePending, time.Minute)
 		require.Contains(t, d.SM().Status.Message, "can pull its image")
 		require.Equal(t, 1.0, d.w.Metric("fivespot_replacements_total", "reason=AgentNotArmed"))
 		require.True(t, metrics.MachineOf(&d.SM().Status).Broken)
 		d.Repair(sim.NoAgentImage)
 		d.AwaitLent(6 * time.Minute)
-		require.Equal(t, metrics.Machine{Phase: v1alpha1.PhaseActive, Scheduled: true}, metrics.MachineOf(&d.SM().Status))
+		require.Equal(t, metrics.Machine{Phase: v1beta1.PhaseActive, Scheduled: true}, metrics.MachineOf(&d.SM().Status))
 	})
 }
 
@@ -96,7 +96,7 @@ func TestNoAgent_ClusterWithoutInstallerGetsNoPods(t *testing.T) {
 		d.w.Add(d.Name, withAgentCheck(check))
 		d.await("the Node exists", func() bool { return !d.nodeGone() })
 		d.awaitCondition("AgentReady=False/Installing", "has no DaemonSet 5spot-reclaim-agent")
-		require.Equal(t, check == "lax", strings.Contains(d.Condition(v1alpha1.ConditionAgentReady).Message, "is ignored"))
+		require.Equal(t, check == "lax", strings.Contains(d.Condition(v1beta1.ConditionAgentReady).Message, "is ignored"))
 		d.w.Always("the Node has no pods", 5*time.Minute, func() bool { return len(d.Pods()) == 0 })
 		require.Contains(t, d.SM().Status.Message, "install-child.yaml")
 		d.w.Always("the next Nodes have no pods", time.Hour, func() bool { return len(d.Pods()) == 0 })
@@ -113,7 +113,7 @@ func TestNoAgent_ShellToolNeedsNoInstaller(t *testing.T) {
 		d.annotateNode(reclaim.AnnotationAgentState, `{"state":"armed","configHash":"another","renewedAt":"1","ownList":true}`)
 		d.await("the Node takes pods", d.Schedulable)
 		d.awaitCondition("AgentReady=True/Armed", "own list")
-		require.NotContains(t, d.Condition(v1alpha1.ConditionAgentReady).Message, "DaemonSet")
+		require.NotContains(t, d.Condition(v1beta1.ConditionAgentReady).Message, "DaemonSet")
 	})
 }
 
@@ -151,7 +151,7 @@ func TestNoAgent_DeadAgentLosesItsMachine(t *testing.T) {
 		require.Contains(t, d.Node().Spec.Taints, own)
 		d.w.KillLeader()
 		d.w.Always("the Node is tainted", 5*time.Minute, tainted)
-		require.Equal(t, v1alpha1.ReasonSilent, d.Condition(v1alpha1.ConditionAgentReady).Reason)
+		require.Equal(t, v1beta1.ReasonSilent, d.Condition(v1beta1.ConditionAgentReady).Reason)
 		d.Break(sim.NotReady)
 		d.w.Pass(time.Minute)
 		d.Repair(sim.NotReady)
@@ -172,7 +172,7 @@ func TestNoAgent_RejectedTaintRemovesTheMachine(t *testing.T) {
 		d.forbid("patch Node")
 		d.Break(sim.AgentDead)
 		d.w.Await("the host is clean", 18*time.Minute, d.Clean)
-		require.Contains(t, d.Condition(v1alpha1.ConditionReplacement).Message, "to change taints")
+		require.Contains(t, d.Condition(v1beta1.ConditionReplacement).Message, "to change taints")
 	})
 }
 
@@ -187,7 +187,7 @@ func TestAgent_TakesOverFromALostManagementCluster(t *testing.T) {
 
 		d.w.StopController()
 		d.EditNode(mark)
-		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = []string{"blender"} })
+		d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillIfCommands = []string{"blender"} })
 		d.w.StartController(sim.Flags{})
 		d.w.Pass(30 * time.Second)
 		require.False(t, marked())
@@ -195,7 +195,7 @@ func TestAgent_TakesOverFromALostManagementCluster(t *testing.T) {
 
 		d.EditNode(mark) // the other controller is not lost after all
 		d.w.Always("the controller yields", 4*time.Minute, marked)
-		require.Equal(t, v1alpha1.ReasonNotOurs, d.Condition(v1alpha1.ConditionAgentReady).Reason)
+		require.Equal(t, v1beta1.ReasonNotOurs, d.Condition(v1beta1.ConditionAgentReady).Reason)
 		d.w.Await("it takes the Node over again", 2*time.Minute, func() bool { return !marked() })
 	})
 }

@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -68,7 +68,7 @@ func TestNotReady_FailureIsNeitherShownNorRetried(t *testing.T) {
 				return answer
 			})
 			d.w.Always("the status has no error", 30*time.Second, func() bool {
-				return d.Condition(v1alpha1.ConditionReady).Reason == v1alpha1.ReasonEmergencyRemove
+				return d.Condition(v1beta1.ConditionReady).Reason == v1beta1.ReasonEmergencyRemove
 			})
 			require.Equal(t, 1, attempts)
 			require.True(t, ready())

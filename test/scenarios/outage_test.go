@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -51,7 +51,7 @@ func (f fleet) awaitLent(w *sim.World) {
 	w.Pass(5 * time.Minute)
 }
 
-func wasReplaced(h *sim.Host) bool { return len(h.Events()[v1alpha1.ReasonMachineReplaced]) > 0 }
+func wasReplaced(h *sim.Host) bool { return len(h.Events()[v1beta1.ReasonMachineReplaced]) > 0 }
 
 func inOutage(h *sim.Host) bool { return metrics.MachineOf(&h.SM().Status).Outage }
 
@@ -71,7 +71,7 @@ func TestOutage_ReplacesNoMachineAndReleasesNoPods(t *testing.T) {
 				hosts.repairAll(defect)
 				hosts.awaitLent(w)
 				require.Zero(t, hosts.count(wasReplaced))
-				require.Empty(t, hosts[7].Condition(v1alpha1.ConditionSharedOutage))
+				require.Empty(t, hosts[7].Condition(v1beta1.ConditionSharedOutage))
 			})
 		})
 	}
@@ -99,9 +99,9 @@ func TestOutage_ReclaimsAndSchedulesGoOn(t *testing.T) {
 		w.Pass(20 * time.Minute)
 		require.Equal(t, 7, hosts.count(inOutage))
 		hosts[0].Start(sim.Program)
-		hosts[0].AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
-		hosts[1].Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.DaysOfWeek = []string{"sun"} })
-		hosts[1].AwaitPhase(v1alpha1.PhaseInactive, 11*time.Minute)
+		hosts[0].AwaitPhase(v1beta1.PhaseDisabled, time.Minute)
+		hosts[1].Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.DaysOfWeek = []string{"sun"} })
+		hosts[1].AwaitPhase(v1beta1.PhaseInactive, 11*time.Minute)
 	})
 }
 
@@ -148,7 +148,7 @@ func TestOutage_BrokenAgentReleaseStopsAtMaxUnavailable(t *testing.T) {
 		hosts.awaitLent(w)
 		undo := w.RollOutBrokenAgent(hosts, 2)
 		w.Always("the others take pods", 2*time.Hour, hosts[2:].takePods)
-		require.Equal(t, v1alpha1.ReasonAgentRollout, hosts[0].Condition(v1alpha1.ConditionSharedOutage).Reason)
+		require.Equal(t, v1beta1.ReasonAgentRollout, hosts[0].Condition(v1beta1.ConditionSharedOutage).Reason)
 		require.Zero(t, hosts[0].Containers(), "nothing on that host can see the owner's programs")
 		undo()
 		hosts.awaitLent(w)
@@ -195,7 +195,7 @@ func TestBackoff_CountsAttemptsNotCalendarTime(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
 		fails := func(times int) {
 			d.Break(sim.NoAgentImage)
-			d.w.Await("it is replaced", time.Hour, func() bool { return len(d.Events()[v1alpha1.ReasonMachineReplaced]) == times && d.Machine() == nil })
+			d.w.Await("it is replaced", time.Hour, func() bool { return len(d.Events()[v1beta1.ReasonMachineReplaced]) == times && d.Machine() == nil })
 			d.Repair(sim.NoAgentImage)
 		}
 		d.add("")

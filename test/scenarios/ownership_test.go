@@ -11,27 +11,27 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 // A tenant can write any label, annotation and status of a ScheduledMachine.
 func TestOwnership_ForgedObjectDoesNotAffectOtherMachine(t *testing.T) {
-	type object = *v1alpha1.ScheduledMachine
-	type forgery = func(sm, victim object, record *v1alpha1.ReclaimStatus)
+	type object = *v1beta1.ScheduledMachine
+	type forgery = func(sm, victim object, record *v1beta1.ReclaimStatus)
 	eachLent(t, specTainted, map[string]forgery{
-		"metadata": func(sm, victim object, _ *v1alpha1.ReclaimStatus) {
-			sm.Labels = map[string]string{v1alpha1.ScheduledMachineLabel: victim.Name}
-			sm.Annotations = map[string]string{v1alpha1.OwnerUIDAnnotation: string(victim.UID)}
+		"metadata": func(sm, victim object, _ *v1beta1.ReclaimStatus) {
+			sm.Labels = map[string]string{v1beta1.ScheduledMachineLabel: victim.Name}
+			sm.Annotations = map[string]string{v1beta1.OwnerUIDAnnotation: string(victim.UID)}
 		},
-		"references and taints": func(sm, victim object, _ *v1alpha1.ReclaimStatus) {
+		"references and taints": func(sm, victim object, _ *v1beta1.ReclaimStatus) {
 			sm.Status = victim.Status
 			sm.Status.AppliedNodeTaints = noSchedule("lent=1", "quarantine")
 		},
-		"reclaim":          func(sm, _ object, r *v1alpha1.ReclaimStatus) { sm.Status.Reclaim = r },
-		"complete reclaim": func(sm, _ object, r *v1alpha1.ReclaimStatus) { sm.Status.Reclaim, r.MachineGoneAt = r, &r.ObservedAt },
-		"termination":      func(sm, _ object, r *v1alpha1.ReclaimStatus) { sm.Status.Termination = &r.Removal },
+		"reclaim":          func(sm, _ object, r *v1beta1.ReclaimStatus) { sm.Status.Reclaim = r },
+		"complete reclaim": func(sm, _ object, r *v1beta1.ReclaimStatus) { sm.Status.Reclaim, r.MachineGoneAt = r, &r.ObservedAt },
+		"termination":      func(sm, _ object, r *v1beta1.ReclaimStatus) { sm.Status.Termination = &r.Removal },
 	}, func(t *testing.T, victim hostFixture, forge forgery) {
 		victim.w.Allow(sim.RuleOneEvent) // a forged record has no request
 		victim.taintNode("lent=1", "quarantine")
@@ -44,12 +44,12 @@ func TestOwnership_ForgedObjectDoesNotAffectOtherMachine(t *testing.T) {
 		thief.spec(specKill)
 		victim.staysIn()
 		victim.awaitTaints("lent=1", "quarantine")
-		thief.awaitOut(v1alpha1.PhaseTerminated)
+		thief.awaitOut(v1beta1.PhaseTerminated)
 	})
 }
 
-func (d hostFixture) forgedRecord() *v1alpha1.ReclaimStatus {
-	return &v1alpha1.ReclaimStatus{ID: "forged", RequestedAt: metav1.NowMicro(), Removal: v1alpha1.Removal{
+func (d hostFixture) forgedRecord() *v1beta1.ReclaimStatus {
+	return &v1beta1.ReclaimStatus{ID: "forged", RequestedAt: metav1.NowMicro(), Removal: v1beta1.Removal{
 		NodeName: d.Name, NodeUID: d.Node().UID, MachineUID: d.Machine().GetUID(), ObservedAt: metav1.NowMicro(),
 	}}
 }
@@ -58,15 +58,15 @@ func (d hostFixture) forgedRecord() *v1alpha1.ReclaimStatus {
 func TestOwnership_MachineOfOtherOwnerIsKept(t *testing.T) {
 	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.w.Allow(sim.RuleOneEvent) // a forged record has no request
-		d.annotate(d.Machine(), v1alpha1.OwnerUIDAnnotation, "null")
-		d.AwaitPhase(v1alpha1.PhaseError, time.Minute)
-		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch, sm.Status.Reclaim = true, d.forgedRecord() })
+		d.annotate(d.Machine(), v1beta1.OwnerUIDAnnotation, "null")
+		d.AwaitPhase(v1beta1.PhaseError, time.Minute)
+		d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillSwitch, sm.Status.Reclaim = true, d.forgedRecord() })
 		d.staysIn()
 		d.delete()
 		d.staysIn()
 		require.NotNil(t, d.WorkerConfig())
 
-		d.add("").AwaitPhase(v1alpha1.PhaseError, time.Minute)
+		d.add("").AwaitPhase(v1beta1.PhaseError, time.Minute)
 		require.NoError(t, d.w.Management.Delete(t.Context(), d.Machine().DeepCopy()))
 		d.AwaitLent(3 * time.Minute)
 	})
@@ -87,7 +87,7 @@ func TestNodeIdentity_ForgedNodeDoesNotAffectMachine(t *testing.T) {
 		})
 		before := forged.Node()
 		d.setNodeRef(forged.Name)
-		d.awaitCondition("NodeIdentityMismatch=True/"+v1alpha1.ReasonNodeNotOurs, "")
+		d.awaitCondition("NodeIdentityMismatch=True/"+v1beta1.ReasonNodeNotOurs, "")
 		d.awaitCondition("Ready=False/NodeIdentityMismatch", "")
 		d.w.Pass(time.Minute)
 		d.requireEvents(1, "NodeIdentityMismatch")
@@ -108,7 +108,7 @@ func TestNodeIdentity_NodeClaimedTwiceIsKept(t *testing.T) {
 		second.AwaitLent(2 * time.Minute)
 		second.setNodeRef(d.Hostname)
 		for _, claimant := range []hostFixture{d, second} {
-			claimant.awaitCondition("NodeIdentityMismatch=True/"+v1alpha1.ReasonNodeNotOurs, "")
+			claimant.awaitCondition("NodeIdentityMismatch=True/"+v1beta1.ReasonNodeNotOurs, "")
 			claimant.spec(specTainted)
 		}
 		d.awaitTaints()

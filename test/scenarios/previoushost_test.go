@@ -6,12 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
-func (d hostFixture) awaitsPreviousHost() bool { return blocked(d.Host) == v1alpha1.ReasonHostAway }
+func (d hostFixture) awaitsPreviousHost() bool { return blocked(d.Host) == v1beta1.ReasonHostAway }
 
 // correctAddress names another host in the spec, and waits until the machine is reported.
 func (d hostFixture) correctAddress() {

@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -62,7 +62,7 @@ func TestProtection_IsFullUnlessTheMachineIsAServer(t *testing.T) {
 		func(t *testing.T, d hostFixture, spec string, want bool) {
 			d.add(spec).AwaitLent(time.Minute)
 			require.Equal(t, want, d.hasFirewall())
-			require.NotEqual(t, v1alpha1.HostIsolationFull, d.SM().Spec.HostIsolation, "the default is not stored")
+			require.NotEqual(t, v1beta1.HostIsolationFull, d.SM().Spec.HostIsolation, "the default is not stored")
 		})
 }
 
@@ -73,7 +73,7 @@ func TestProtection_EachPolicyAndBindingIsNeeded(t *testing.T) {
 	}
 	each(t, missing, func(t *testing.T, d hostFixture, _ string, object client.Object) {
 		restore := d.without(object)
-		d.add("").awaitKeptOut(v1alpha1.ReasonNoPodSecurity, "kubectl label namespace")
+		d.add("").awaitKeptOut(v1beta1.ReasonNoPodSecurity, "kubectl label namespace")
 		require.Contains(t, d.SM().Status.Message, "-f install-pod-security.yaml --kubeconfig CHILD")
 		restore()
 		d.w.Await("the Machine exists", 11*time.Second, func() bool { return d.Machine() != nil })
@@ -94,31 +94,31 @@ func TestProtection_GapKeepsTheMachineOutUntilItIsClosed(t *testing.T) {
 		}
 	}
 	each(t, map[string]gap{
-		"a binding only warns": {v1alpha1.ReasonNoPodSecurity, "pod-security.5spot.finos.org is not enforced", func(d hostFixture) func() {
+		"a binding only warns": {v1beta1.ReasonNoPodSecurity, "pod-security.5spot.finos.org is not enforced", func(d hostFixture) func() {
 			set := func(action admissionv1.ValidationAction) {
 				d.patch(d.w.Child, sim.PodSecurity()[1], `{"spec":{"validationActions":["`+string(action)+`"]}}`)
 			}
 			set(admissionv1.Warn)
 			return func() { set(admissionv1.Deny) }
 		}},
-		"the cluster has its own policies": {v1alpha1.ReasonNoPodSecurity, "", func(d hostFixture) func() {
+		"the cluster has its own policies": {v1beta1.ReasonNoPodSecurity, "", func(d hostFixture) func() {
 			d.without(sim.PodSecurity()...)
 			return func() { d.spec(`"hostIsolation":"None"`) }
 		}},
-		"policies may not be read":            {v1alpha1.ReasonPoliciesForbidden, "allow it to get", func(d hostFixture) func() { return d.forbid(getBinding) }},
-		"another plugin, then a lower level":  {v1alpha1.ReasonNoIsolation, "spec.hostIsolation to Files", noRouter(`"hostIsolation":"Files"`)},
-		"another plugin, then a dedicated IP": {v1alpha1.ReasonNoIsolation, "to Dedicated", noRouter(`"hostNetworking":"Dedicated"`)},
-		"DaemonSets may not be read": {v1alpha1.ReasonNoIsolation, v1alpha1.KubeRouterAnnotation, func(d hostFixture) func() {
+		"policies may not be read":            {v1beta1.ReasonPoliciesForbidden, "allow it to get", func(d hostFixture) func() { return d.forbid(getBinding) }},
+		"another plugin, then a lower level":  {v1beta1.ReasonNoIsolation, "spec.hostIsolation to Files", noRouter(`"hostIsolation":"Files"`)},
+		"another plugin, then a dedicated IP": {v1beta1.ReasonNoIsolation, "to Dedicated", noRouter(`"hostNetworking":"Dedicated"`)},
+		"DaemonSets may not be read": {v1beta1.ReasonNoIsolation, v1beta1.KubeRouterAnnotation, func(d hostFixture) func() {
 			d.forbid(listRouters)
-			return func() { d.annotate(d.SM(), v1alpha1.KubeRouterAnnotation, `"ipv4"`) }
+			return func() { d.annotate(d.SM(), v1beta1.KubeRouterAnnotation, `"ipv4"`) }
 		}},
-		"a tenant's DaemonSet has the name": {v1alpha1.ReasonNoIsolation, "needs kube-router", func(d hostFixture) func() {
+		"a tenant's DaemonSet has the name": {v1beta1.ReasonNoIsolation, "needs kube-router", func(d hostFixture) func() {
 			forged := sim.KubeRouter()
 			forged.Namespace = sim.PodNamespace
 			require.NoError(d.t, d.w.Child.Create(d.t.Context(), forged))
 			return d.without(sim.KubeRouter())
 		}},
-		"kube-router only enforces NetworkPolicies": {v1alpha1.ReasonNoIsolation, "as the child cluster's network plugin", func(d hostFixture) func() {
+		"kube-router only enforces NetworkPolicies": {v1beta1.ReasonNoIsolation, "as the child cluster's network plugin", func(d hostFixture) func() {
 			run := func(flag string) {
 				d.patch(d.w.Child, sim.KubeRouter(), `{"spec":{"template":{"spec":{"containers":[{"name":"kube-router","args":["`+flag+`"]}]}}}}`)
 			}
@@ -135,7 +135,7 @@ func TestProtection_GapKeepsTheMachineOutUntilItIsClosed(t *testing.T) {
 
 func TestProtection_PoolHasToSayNone(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
-		d.add(`"infrastructureSpec":{"spec":{"pool":"desks"}}`).awaitKeptOut(v1alpha1.ReasonNoIsolation, "set spec.hostIsolation to None")
+		d.add(`"infrastructureSpec":{"spec":{"pool":"desks"}}`).awaitKeptOut(v1beta1.ReasonNoIsolation, "set spec.hostIsolation to None")
 		d.spec(`"hostIsolation":"None"`)
 		d.await("the Machine exists", func() bool { return d.Machine() != nil })
 	})
@@ -158,7 +158,7 @@ func TestProtection_GapRemovesAMachineThatHasNotJoined(t *testing.T) {
 		d.without(sim.PodSecurity()...)
 		d.w.Await("the Machine is gone", 2*time.Minute, func() bool { return d.Machine() == nil })
 		d.Close(sim.Program)
-		d.awaitKeptOut(v1alpha1.ReasonNoPodSecurity, "")
+		d.awaitKeptOut(v1beta1.ReasonNoPodSecurity, "")
 	})
 }
 
@@ -181,7 +181,7 @@ func TestProtection_FailedReadDelaysNewMachinesAndRemovesNone(t *testing.T) {
 			return !d.machineDeleted() && d.Machine().GetUID() == uid && added.Machine() == nil
 		})
 		added.awaitCondition("Ready=False/Pending", "Waiting to verify")
-		require.Equal(t, v1alpha1.PhasePending, added.Phase())
+		require.Equal(t, v1beta1.PhasePending, added.Phase())
 		end()
 		added.AwaitLent(2 * time.Minute)
 	})
@@ -248,7 +248,7 @@ func TestProtection_RunningLoanGoesOnAndEndsInTime(t *testing.T) {
 		"its schedule": func(d hostFixture) {
 			d.spec(specClosed)
 			d.w.Await("the Node is cordoned", 200*time.Millisecond, func() bool { return d.Node().Spec.Unschedulable })
-			d.awaitOut(v1alpha1.PhaseInactive)
+			d.awaitOut(v1beta1.PhaseInactive)
 		},
 		"a deletion": func(d hostFixture) { d.delete(); d.awaitOut("") },
 	}, func(_ *testing.T, d hostFixture, end func(hostFixture)) {
@@ -273,7 +273,7 @@ func TestProtection_DefaultAppliesToAMachineThatStillRefuses(t *testing.T) {
 		d.w.StopController()
 		d.spec(`"hostIsolation":null`)
 		if !recorded {
-			d.annotate(d.Machine(), v1alpha1.JoinSpecAnnotation, "null")
+			d.annotate(d.Machine(), v1beta1.JoinSpecAnnotation, "null")
 		}
 		d.w.Pass(30 * time.Minute) // k0smotron's own retries become rare
 		d.Close(sim.Program)

@@ -14,14 +14,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/spotschedule"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 func followsProvider(kind string) sim.Edit {
-	return func(sm *v1alpha1.ScheduledMachine) {
-		sm.Spec.Schedule = v1alpha1.Schedule{APIVersion: spotschedule.Group + "/v1alpha1", Kind: kind, Name: "fleet"}
+	return func(sm *v1beta1.ScheduledMachine) {
+		sm.Spec.Schedule = v1beta1.Schedule{APIVersion: spotschedule.Group + "/v1alpha1", Kind: kind, Name: "fleet"}
 	}
 }
 
@@ -45,12 +45,12 @@ func TestProvider_LastAnswerCounts(t *testing.T) {
 		refusal error
 	}
 	each(t, map[string]row{
-		v1alpha1.ReasonProviderNotFound:        {},
-		v1alpha1.ReasonStatusActiveMissing:     {content: "status: {active: 'false'}"},
-		v1alpha1.ReasonProviderNotReady:        {content: "status: {active: false, conditions: [{type: Ready, status: Unknown}]}"},
-		v1alpha1.ReasonProviderCRDNotInstalled: {refusal: &meta.NoKindMatchError{}},
-		v1alpha1.ReasonProviderForbidden:       {refusal: apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("an earlier role"))},
-		v1alpha1.ReasonResolved:                {refusal: apierrors.NewServiceUnavailable("an error of the API server is no answer")},
+		v1beta1.ReasonProviderNotFound:        {},
+		v1beta1.ReasonStatusActiveMissing:     {content: "status: {active: 'false'}"},
+		v1beta1.ReasonProviderNotReady:        {content: "status: {active: false, conditions: [{type: Ready, status: Unknown}]}"},
+		v1beta1.ReasonProviderCRDNotInstalled: {refusal: &meta.NoKindMatchError{}},
+		v1beta1.ReasonProviderForbidden:       {refusal: apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("an earlier role"))},
+		v1beta1.ReasonResolved:                {refusal: apierrors.NewServiceUnavailable("an error of the API server is no answer")},
 	}, func(t *testing.T, d hostFixture, reason string, tt row) {
 		d.setProvider("Price", "status: {active: true}")
 		d.w.Lent(d.Name, followsProvider("Price"))
@@ -59,11 +59,11 @@ func TestProvider_LastAnswerCounts(t *testing.T) {
 		stop := d.answer("get Price", sim.Answer{Refuse: tt.refusal})
 		added := d.w.Add("ws-2", followsProvider("Price"))
 		d.w.Always("one stays in, the other out", 10*time.Minute, func() bool { return d.Schedulable() && added.Machine() == nil })
-		require.Equal(t, reason, d.Condition(v1alpha1.ConditionSpotScheduleResolved).Reason)
+		require.Equal(t, reason, d.Condition(v1beta1.ConditionSpotScheduleResolved).Reason)
 		require.Contains(t, added.SM().Status.Message, "Price fleet")
 
-		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = new(false) })
-		d.AwaitPhase(v1alpha1.PhaseDisabled, 15*time.Minute)
+		d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Enabled = new(false) })
+		d.AwaitPhase(v1beta1.PhaseDisabled, 15*time.Minute)
 		require.Equal(t, "spec.enabled is false", d.SM().Status.Message)
 
 		stop()
@@ -80,10 +80,10 @@ func TestProvider_WithoutAnswerClosesWhenItWouldHave(t *testing.T) {
 		refusal         error
 	}
 	each(t, map[string]row{
-		v1alpha1.ReasonProviderNotFound:    {kind: timeBased, good: nights},
-		v1alpha1.ReasonProviderInvalid:     {kind: timeBased, good: nights, bad: "spec: {timezone: Zurich}"},
-		v1alpha1.ReasonProviderUnreadable:  {kind: timeBased, good: nights, bad: nights, refusal: apierrors.NewServiceUnavailable("down")},
-		v1alpha1.ReasonStatusActiveMissing: {kind: "Price", good: "status: {active: true, nextTransitionTime: '2026-04-21T07:00:00Z'}", bad: "status: {}"},
+		v1beta1.ReasonProviderNotFound:    {kind: timeBased, good: nights},
+		v1beta1.ReasonProviderInvalid:     {kind: timeBased, good: nights, bad: "spec: {timezone: Zurich}"},
+		v1beta1.ReasonProviderUnreadable:  {kind: timeBased, good: nights, bad: nights, refusal: apierrors.NewServiceUnavailable("down")},
+		v1beta1.ReasonStatusActiveMissing: {kind: "Price", good: "status: {active: true, nextTransitionTime: '2026-04-21T07:00:00Z'}", bad: "status: {}"},
 	}, func(t *testing.T, d hostFixture, reason string, tt row) {
 		d.setProvider(tt.kind, tt.good)
 		d.w.Lent(d.Name, followsProvider(tt.kind))
@@ -96,11 +96,11 @@ func TestProvider_WithoutAnswerClosesWhenItWouldHave(t *testing.T) {
 		morning := time.Date(2026, 4, 21, 7, 0, 0, 0, time.UTC)
 		d.w.Always("it stays for the night", time.Until(morning)-time.Second, d.Schedulable)
 		d.w.Await("it closes", 2*time.Second, func() bool { return !d.Schedulable() })
-		d.AwaitPhase(v1alpha1.PhaseInactive, 20*time.Minute)
+		d.AwaitPhase(v1beta1.PhaseInactive, 20*time.Minute)
 		require.Zero(t, d.Containers())
 		d.w.Always("it stays out in the next night", 13*time.Hour, func() bool { return d.Machine() == nil })
 		require.Len(t, d.Events()[reason], 1)
-		require.Equal(t, reason, d.Condition(v1alpha1.ConditionSpotScheduleResolved).Reason)
+		require.Equal(t, reason, d.Condition(v1beta1.ConditionSpotScheduleResolved).Reason)
 
 		stop()
 		d.setProvider(tt.kind, tt.good)
@@ -114,7 +114,7 @@ func TestOffice_DeletedProviderDoesNotLendForever(t *testing.T) {
 		d.w.Lent(d.Name, followsProvider("TimeBasedSpotSchedule"))
 		d.setProvider("TimeBasedSpotSchedule", "")
 		d.w.Pass(20 * time.Hour) // Tuesday 15:00
-		require.Zero(t, d.Containers(), "at 15:00; Ready is %s", d.Condition(v1alpha1.ConditionReady).Status)
+		require.Zero(t, d.Containers(), "at 15:00; Ready is %s", d.Condition(v1beta1.ConditionReady).Status)
 	})
 }
 
@@ -124,11 +124,11 @@ func TestProvider_CalendarNeedsNoController(t *testing.T) {
 		d.setProvider(kind, `status: {active: false}, spec: {timezone: America/New_York, holidays: ["2026-04-21"],
 			sessions: [{daysOfWeek: [mon-fri], hoursOfDay: [9-17]}], earlyCloses: [{date: "2026-04-20", closeHour: 15}]}`)
 		d.w.Lent(d.Name, followsProvider(kind))
-		require.Equal(t, "In schedule until 2026-04-20T20:00:00Z. "+kind+" fleet is active", d.Condition(v1alpha1.ConditionScheduled).Message)
-		d.AwaitPhase(v1alpha1.PhaseInactive, 75*time.Minute)
+		require.Equal(t, "In schedule until 2026-04-20T20:00:00Z. "+kind+" fleet is active", d.Condition(v1beta1.ConditionScheduled).Message)
+		d.AwaitPhase(v1beta1.PhaseInactive, 75*time.Minute)
 		require.Contains(t, d.SM().Status.Message, "until 2026-04-22T13:00:00Z")
 
-		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Except = []string{"2026-04-22T00:00:00Z"} })
+		d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Except = []string{"2026-04-22T00:00:00Z"} })
 		d.w.Pass(time.Second)
 		require.Contains(t, d.SM().Status.Message, "until 2026-04-23T13:00:00Z, because spec.schedule.except lists 2026-04-22. ")
 
@@ -144,15 +144,15 @@ func TestProvider_OverdueChangeIsReported(t *testing.T) {
 		d.setProvider("Price", "status: {active: true, nextTransitionTime: '2026-04-20T19:10:00Z'}")
 		d.w.Lent(d.Name, followsProvider("Price"))
 		d.w.Always("status.active decides", 20*time.Minute, d.Schedulable)
-		require.Contains(t, d.Condition(v1alpha1.ConditionSpotScheduleResolved).Message, "announced a change for 2026-04-20T19:10:00Z")
+		require.Contains(t, d.Condition(v1beta1.ConditionSpotScheduleResolved).Message, "announced a change for 2026-04-20T19:10:00Z")
 	})
 }
 
 func TestRelease_EnablesWhatTheControllerDisabled(t *testing.T) {
-	annotate := func(sm *v1alpha1.ScheduledMachine) {
-		metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1alpha1.ReleaseAnnotation, sm.Status.Reclaim.ID)
+	annotate := func(sm *v1beta1.ScheduledMachine) {
+		metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1beta1.ReleaseAnnotation, sm.Status.Reclaim.ID)
 	}
-	inline := func(*v1alpha1.ScheduledMachine) {}
+	inline := func(*v1beta1.ScheduledMachine) {}
 	type row struct {
 		form, release sim.Edit
 		field         string
@@ -160,15 +160,15 @@ func TestRelease_EnablesWhatTheControllerDisabled(t *testing.T) {
 	each(t, map[string]row{
 		"annotation":            {inline, annotate, "spec.schedule.enabled"},
 		"annotation, reference": {followsProvider("Price"), annotate, "spec.enabled"},
-		"field, reference":      {followsProvider("Price"), func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = new(true) }, "spec.enabled"},
-		"Return, as the first release left it": {inline, func(sm *v1alpha1.ScheduledMachine) {
-			sm.Annotations, sm.Spec.AfterReclaim, sm.Spec.ReturnAfter = nil, v1alpha1.Return, "5m"
+		"field, reference":      {followsProvider("Price"), func(sm *v1beta1.ScheduledMachine) { sm.Spec.Enabled = new(true) }, "spec.enabled"},
+		"Return, as the first release left it": {inline, func(sm *v1beta1.ScheduledMachine) {
+			sm.Annotations, sm.Spec.AfterReclaim, sm.Spec.ReturnAfter = nil, v1beta1.Return, "5m"
 		}, "spec.schedule.enabled"},
 	}, func(t *testing.T, d hostFixture, _ string, tt row) {
 		d.setProvider("Price", "status: {active: true}")
-		d.w.Lent(d.Name, tt.form, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.DisableSchedule })
+		d.w.Lent(d.Name, tt.form, func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.DisableSchedule })
 		d.Start(sim.Program)
-		d.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
+		d.AwaitPhase(v1beta1.PhaseDisabled, time.Minute)
 		d.Close(sim.Program)
 		require.Equal(t, tt.field, d.SM().Spec.DisabledBy())
 

@@ -12,17 +12,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 func TestReclaim_RecordsItsSteps(t *testing.T) {
 	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.blockEvictions()
-		d.patch(d.w.Management, d.Machine(), `{"metadata":{"labels":{"`+v1alpha1.ScheduledMachineLabel+`":null}}}`) // it is found by its name
+		d.patch(d.w.Management, d.Machine(), `{"metadata":{"labels":{"`+v1beta1.ScheduledMachineLabel+`":null}}}`) // it is found by its name
 		started := time.Now()
 		d.Start(sim.Program)
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 		d.awaitCondition("Reclaimed=True/EmergencyReclaim", "Reclaimed: idea was started on the host. Rejoins on Tuesday at 07:0")
 		d.requireEvents(1, "EmergencyReclaim", "EmergencyRemove")
 		require.True(t, d.SM().Spec.IsEnabled())
@@ -47,7 +47,7 @@ func TestReclaim_WaitsUntilRecordIsStored(t *testing.T) {
 		d.w.Always("Node and Machine stay without a record", 20*time.Second, func() bool { return !d.nodeGone() && !d.machineDeleted() })
 		d.requireEvents(0, "EmergencyReclaim")
 		allow()
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 		d.requireEvents(1, "EmergencyReclaim")
 	})
 }
@@ -58,14 +58,14 @@ func TestReclaim_WaitsForContainersOfPodsWithFinalizers(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.Break(sim.EarlierGuard)
 		d.add(`"infrastructureSpec":{"spec":{"customCleanUpCommands":["k0s reset"]}}`).AwaitLent(5 * time.Minute)
-		d.annotate(d.Machine(), v1alpha1.GuardTakesDeletionsAnnotation, "null")
+		d.annotate(d.Machine(), v1beta1.GuardTakesDeletionsAnnotation, "null")
 		for _, pod := range d.Pods() {
 			d.patch(d.w.Child, pod, `{"metadata":{"finalizers":["batch.kubernetes.io/job-tracking"]}}`)
 		}
 		d.request()
 		d.w.Await("the Machine is deleted before --pod-kill-wait is over", 5*time.Second, d.machineDeleted)
 		require.Zero(t, d.Containers())
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 	})
 }
 
@@ -74,7 +74,7 @@ func TestReclaim_WithOwnCleanUpDoesNotWaitForTheKubelet(t *testing.T) {
 		d.Break(sim.PodsStuck)
 		d.Start(sim.Program)
 		d.w.Await("Node, Machine and pods are gone", time.Second, func() bool { return d.nodeGone() && d.machineDeleted() && d.Containers() == 0 })
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 	})
 }
 
@@ -117,7 +117,7 @@ func TestReclaim_SuspendedRequestIsHandledLater(t *testing.T) {
 		d.awaitCondition("Reclaimed=False/ReclaimSuspended", "")
 		d.staysIn()
 		d.w.StartController(sim.Flags{})
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 		d.requireEvents(1, "ReclaimSuspended", "EmergencyReclaim")
 	})
 }
@@ -137,21 +137,21 @@ func TestHold_EndsOnlyWithItsRelease(t *testing.T) {
 			d.spec(fmt.Sprintf(`"priority":%d,%s`, priority, specOpen))
 			d.w.Pass(100 * time.Millisecond)
 		}
-		d.awaitOut(v1alpha1.PhaseDisabled)
-		d.annotate(d.SM(), v1alpha1.ReleaseAnnotation, `"another-reclaim"`)
+		d.awaitOut(v1beta1.PhaseDisabled)
+		d.annotate(d.SM(), v1beta1.ReleaseAnnotation, `"another-reclaim"`)
 		d.staysOut()
 
 		d.register(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{reclaim.AnnotationRequested: "true"}}})
 		d.await("the Node of a host that was off is deleted", d.nodeGone)
 		d.spec(specKill)
-		d.awaitOut(v1alpha1.PhaseTerminated)
+		d.awaitOut(v1beta1.PhaseTerminated)
 		d.spec(`"killSwitch":false`)
 		d.staysOut()
 		d.requireEvents(1, "EmergencyReclaim")
 
 		id := d.SM().Status.Reclaim.ID
-		require.Contains(t, d.SM().Status.Message, v1alpha1.ReleaseAnnotation+"="+id)
-		d.annotate(d.SM(), v1alpha1.ReleaseAnnotation, strconv.Quote(id))
+		require.Contains(t, d.SM().Status.Message, v1beta1.ReleaseAnnotation+"="+id)
+		d.annotate(d.SM(), v1beta1.ReleaseAnnotation, strconv.Quote(id))
 		d.AwaitLent(2 * time.Minute)
 	})
 }
@@ -160,10 +160,10 @@ func TestHold_DisabledScheduleReturnsWhenEnabled(t *testing.T) {
 	withLent(t, `"afterReclaim":"DisableSchedule"`, func(t *testing.T, d hostFixture) {
 		allow := d.forbid("patch ScheduledMachine")
 		d.request()
-		d.awaitOut(v1alpha1.PhaseError)
+		d.awaitOut(v1beta1.PhaseError)
 		d.staysOut()
 		allow()
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 		require.False(t, d.SM().Spec.IsEnabled())
 
 		d.spec(specOpen)
@@ -185,7 +185,7 @@ func TestHold_DespiteStaleCache(t *testing.T) {
 		d.request()
 		d.await("the Machine is gone", func() bool { return d.Machine() == nil })
 		d.staysOut()
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.awaitOut(v1beta1.PhaseDisabled)
 	})
 }
 
@@ -195,7 +195,7 @@ func TestKillSwitch_RemovesMachineUntilFalse(t *testing.T) {
 		d.blockEvictions()
 		d.spec(specKill)
 		d.w.Await("the Node is gone", time.Second, d.nodeGone)
-		d.awaitOut(v1alpha1.PhaseTerminated)
+		d.awaitOut(v1beta1.PhaseTerminated)
 		require.Nil(t, d.SM().Status.Reclaim, "the kill switch does not start a hold")
 		require.Equal(t, first, d.SM().Status.Termination.MachineUID)
 		require.EqualValues(t, 3, d.SM().Status.Termination.PodsDeleted)
@@ -215,6 +215,6 @@ func TestKillSwitch_DeletesMachineWhileChildIsUnreachable(t *testing.T) {
 		d.spec(specKill)
 		d.await("the host is clean", d.Clean)
 		d.w.ChildUp()
-		d.awaitOut(v1alpha1.PhaseTerminated)
+		d.awaitOut(v1beta1.PhaseTerminated)
 	})
 }

@@ -10,7 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -39,12 +39,12 @@ func TestRemoval_ReportsRequestsThatKeepFailing(t *testing.T) {
 		repair := d.answer(f.request, f.answer)
 		d.Start(sim.Program)
 		d.w.Pass(25 * time.Second)
-		require.Equal(t, v1alpha1.ReasonEmergencyRemove, d.Condition("Ready").Reason)
+		require.Equal(t, v1beta1.ReasonEmergencyRemove, d.Condition("Ready").Reason)
 		d.w.Pass(time.Minute)
 		d.awaitCondition("Ready=False/APIError", f.cause)
 		require.True(t, d.SM().HoldIsCopied())
 		require.EqualValues(t, 1, d.w.Metric("fivespot_failing_machines"))
-		d.requireEvents(1, v1alpha1.ReasonAPIError)
+		d.requireEvents(1, v1beta1.ReasonAPIError)
 
 		repair()
 		d.awaitCondition("Ready=False/EmergencyRemove", "its owner needs it")
@@ -126,7 +126,7 @@ func TestRemoval_RetriesForcedDeletes(t *testing.T) {
 		repair := d.answer("delete Pod", webhookFails)
 		d.request()
 		d.w.Pass(20 * time.Second)
-		d.requireEvents(1, v1alpha1.ReasonEmergencyReclaim)
+		d.requireEvents(1, v1beta1.ReasonEmergencyReclaim)
 		repair()
 		d.w.Await("the pods are gone", 3*time.Second, func() bool { return len(d.Pods()) == 0 })
 	})

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -30,18 +30,18 @@ func TestReplacement_RepairsABrokenMachine(t *testing.T) {
 			tt.event(d)
 		}
 		d.w.Pass(time.Minute)
-		d.w.Always("it is Pending", 12*time.Minute, func() bool { return d.Phase() == v1alpha1.PhasePending && d.Joins() == 1 })
+		d.w.Always("it is Pending", 12*time.Minute, func() bool { return d.Phase() == v1beta1.PhasePending && d.Joins() == 1 })
 		d.w.Await("there is a new Machine", 5*time.Minute, func() bool { return d.Joins() == 2 })
 		d.Repair(tt.defect)
 		d.AwaitLent(2 * time.Minute)
-		d.w.Await("the backoff is reset", time.Hour, func() bool { return d.Condition(v1alpha1.ConditionReplacement).Reason == "" })
-		require.Len(t, d.Events()[v1alpha1.ReasonMachineReplaced], 1)
+		d.w.Await("the backoff is reset", time.Hour, func() bool { return d.Condition(v1beta1.ConditionReplacement).Reason == "" })
+		require.Len(t, d.Events()[v1beta1.ReasonMachineReplaced], 1)
 	})
 }
 
 func TestReplacement_BacksOffToOneJoinADay(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
-		d.w.Lent("ws-2", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillIfCommands = nil }) // otherwise the limit is 90 minutes
+		d.w.Lent("ws-2", func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillIfCommands = nil }) // otherwise the limit is 90 minutes
 		d.w.Add(d.Name)
 		d.Break(sim.NoAgentImage)
 		d.await("the first join", func() bool { return d.Joins() == 1 })
@@ -50,7 +50,7 @@ func TestReplacement_BacksOffToOneJoinADay(t *testing.T) {
 			d.w.KillLeader()
 			next := d.w.Await("the next join", 25*time.Hour, func() bool { return d.Joins() == n }).Round(time.Minute)
 			require.GreaterOrEqual(t, next, backoff)
-			require.Len(t, d.Events()[v1alpha1.ReasonMachineReplaced], n-1)
+			require.Len(t, d.Events()[v1beta1.ReasonMachineReplaced], n-1)
 			backoff = next
 		}
 		require.Equal(t, 24*time.Hour, backoff)
@@ -58,7 +58,7 @@ func TestReplacement_BacksOffToOneJoinADay(t *testing.T) {
 
 		d.w.Pass(time.Hour)
 		d.Repair(sim.NoAgentImage)
-		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Priority = new(int32(51)) })
+		d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Priority = new(int32(51)) })
 		d.AwaitLent(time.Minute)
 	})
 }
@@ -86,7 +86,7 @@ func TestReplacement_SparesAMachineThatIsNotBroken(t *testing.T) {
 		d.w.Pass(20 * time.Minute)
 		require.True(t, d.Schedulable())
 		require.Equal(t, 1, d.Joins())
-		require.Contains(t, []int{1, 2}, len(d.Events()[string(v1alpha1.PhaseActive)]))
+		require.Contains(t, []int{1, 2}, len(d.Events()[string(v1beta1.PhaseActive)]))
 	})
 }
 
@@ -112,7 +112,7 @@ func TestReplacement_SparesASlowJoin(t *testing.T) {
 
 func TestRestore_RecordsTheCreationOfTheMachine(t *testing.T) {
 	withLent(t, "", func(_ *testing.T, d hostFixture) {
-		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Status = v1alpha1.ScheduledMachineStatus{} })
+		d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Status = v1beta1.ScheduledMachineStatus{} })
 		d.await("the status has the time", func() bool { return d.SM().Status.LastScheduledTime != nil })
 	})
 }
@@ -124,7 +124,7 @@ func TestRestore_UncordonsWithoutTheRecordOfTheShutdown(t *testing.T) {
 		d.await("the Node is cordoned", func() bool { return d.Node().Spec.Unschedulable })
 		restore()
 		d.await("the Node takes pods", d.Schedulable)
-		require.NotContains(t, d.Node().Annotations, v1alpha1.CordonedAnnotation)
+		require.NotContains(t, d.Node().Annotations, v1beta1.CordonedAnnotation)
 	})
 }
 
@@ -140,6 +140,6 @@ func TestReplacement_HasOneEventIfItsStatusWriteFails(t *testing.T) {
 		d.w.Pass(22 * time.Minute)
 		require.Zero(t, fault)
 		require.Equal(t, 2, d.Joins())
-		d.requireEvents(1, v1alpha1.ReasonMachineReplaced)
+		d.requireEvents(1, v1beta1.ReasonMachineReplaced)
 	})
 }

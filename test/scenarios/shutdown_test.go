@@ -7,16 +7,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 func TestSchedule_MachineFollowsItThroughAllPhases(t *testing.T) {
 	withLent(t, `"schedule":{"hoursOfDay":["19","21"]}`, func(t *testing.T, d hostFixture) {
-		d.AwaitPhase(v1alpha1.PhaseShuttingDown, time.Hour)
+		d.AwaitPhase(v1beta1.PhaseShuttingDown, time.Hour)
 		require.WithinDuration(t, sim.Monday().Add(time.Hour), time.Now(), 2*time.Second)
 		d.w.Always("the pods run during the grace period", 5*time.Minute, func() bool { return d.Containers() == 3 })
-		d.awaitOut(v1alpha1.PhaseInactive)
+		d.awaitOut(v1beta1.PhaseInactive)
 		d.awaitCondition("AgentReady=False/NoNode", "")
 		d.requireEvents(1, "Pending", "Active", "ShuttingDown", "Inactive")
 		require.Nil(t, d.SM().Status.Shutdown)
@@ -24,8 +24,8 @@ func TestSchedule_MachineFollowsItThroughAllPhases(t *testing.T) {
 		d.AwaitLent(time.Hour)
 		require.Equal(t, 21, time.Now().UTC().Hour())
 		d.spec(specDisabled + "," + specNoGrace)
-		d.AwaitPhase(v1alpha1.PhaseShuttingDown, time.Second)
-		d.awaitOut(v1alpha1.PhaseDisabled)
+		d.AwaitPhase(v1beta1.PhaseShuttingDown, time.Second)
+		d.awaitOut(v1beta1.PhaseDisabled)
 	})
 }
 
@@ -46,8 +46,8 @@ func TestShutdown_IsInterrupted(t *testing.T) {
 		},
 	}
 	for name, interrupt := range map[string]func(hostFixture){
-		"by the owner":       func(d hostFixture) { d.Start(sim.Program); d.awaitOut(v1alpha1.PhaseDisabled) },
-		"by the kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1alpha1.PhaseTerminated) },
+		"by the owner":       func(d hostFixture) { d.Start(sim.Program); d.awaitOut(v1beta1.PhaseDisabled) },
+		"by the kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1beta1.PhaseTerminated) },
 		"by the schedule": func(d hostFixture) {
 			d.spec(specOpen)
 			d.AwaitLent(time.Second)
@@ -91,8 +91,8 @@ func TestDrain_EndsAtItsTimeout(t *testing.T) {
 		d.w.Await("the Machine is deleted", time.Hour, d.machineDeleted)
 		require.WithinDuration(t, end, time.Now(), 15*time.Second)
 		d.w.ChildUp()
-		d.awaitOut(v1alpha1.PhaseInactive)
-		d.requireEvents(1, v1alpha1.ReasonDrainTimedOut)
+		d.awaitOut(v1beta1.PhaseInactive)
+		d.requireEvents(1, v1beta1.ReasonDrainTimedOut)
 	})
 }
 
@@ -104,7 +104,7 @@ func TestShutdown_ReportsDeletionHook(t *testing.T) {
 		d.awaitCondition("ShuttingDown=True/DeletionHook", hook)
 		d.w.Always("the clean-up waits for the hook", time.Minute, func() bool { return !d.Clean() })
 		d.annotate(d.Machine(), hook, "null")
-		d.awaitOut(v1alpha1.PhaseInactive)
+		d.awaitOut(v1beta1.PhaseInactive)
 	})
 }
 
@@ -120,17 +120,17 @@ func TestShutdown_WaitsForBootstrapDataUnlikeKillSwitch(t *testing.T) {
 		d.spec(specKill)
 		d.w.Await("the Machine is deleted", time.Second, d.machineDeleted)
 		d.awaitCondition("ShuttingDown=True/Paused", "")
-		d.requireEvents(1, v1alpha1.ReasonDeletedBeforeBootstrap)
+		d.requireEvents(1, v1beta1.ReasonDeletedBeforeBootstrap)
 		d.annotate(d.Machine(), "cluster.x-k8s.io/paused", "null")
-		d.awaitOut(v1alpha1.PhaseTerminated)
+		d.awaitOut(v1beta1.PhaseTerminated)
 	})
 }
 
 func TestDeletion_InEveryPhase(t *testing.T) {
-	each(t, map[v1alpha1.Phase]string{
+	each(t, map[v1beta1.Phase]string{
 		"Pending": "", "Active": "", "ShuttingDown": specClosed, "Inactive": specClosed, "Disabled": specDisabled,
 		"Terminated": specKill, "Error": specInvalid,
-	}, func(_ *testing.T, d hostFixture, phase v1alpha1.Phase, spec string) {
+	}, func(_ *testing.T, d hostFixture, phase v1beta1.Phase, spec string) {
 		if d.add(specNoGrace); spec != "" {
 			d.AwaitLent(2 * time.Minute)
 			d.spec(spec)
@@ -165,7 +165,7 @@ func TestPausedCluster_DelaysScheduleButNotOwner(t *testing.T) {
 		require.Nil(t, d.RemoteMachine().GetDeletionTimestamp())
 
 		pause(false)
-		d.awaitOut(v1alpha1.PhaseDisabled)
-		second.awaitOut(v1alpha1.PhaseInactive)
+		d.awaitOut(v1beta1.PhaseDisabled)
+		second.awaitOut(v1beta1.PhaseInactive)
 	})
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/sim"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
@@ -114,6 +114,6 @@ func TestSlowJoin_ThatHangsAfterARefusalIsReportedWhenItsMachineIsDeleted(t *tes
 		require.Equal(t, refused, d.RemoteMachine().Object["status"])
 		d.spec(specClosed)
 		m.awaitAlert(30 * time.Minute)
-		require.Equal(t, v1alpha1.ReasonInfrastructureStuck, blocked(d.Host))
+		require.Equal(t, v1beta1.ReasonInfrastructureStuck, blocked(d.Host))
 	})
 }

@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -17,7 +17,7 @@ func TestStray_SparesAForeignNodeWithTheSameName(t *testing.T) {
 		byHand.register(&corev1.Node{})
 		theirs := &corev1.Node{}
 		theirs.Labels = map[string]string{childcluster.MachineNameLabel: lent.Name}
-		theirs.Annotations = map[string]string{v1alpha1.LentToAnnotation: "team-b/" + sim.ClusterName}
+		theirs.Annotations = map[string]string{v1beta1.LentToAnnotation: "team-b/" + sim.ClusterName}
 		lent.register(theirs)
 		d.w.Always("both Nodes stay", 20*time.Minute, func() bool { return !byHand.nodeGone() && !lent.nodeGone() })
 	})
@@ -25,15 +25,15 @@ func TestStray_SparesAForeignNodeWithTheSameName(t *testing.T) {
 
 func TestStray_SparesTheNodeOfAnotherManagementCluster(t *testing.T) {
 	withLent(t, "", func(_ *testing.T, d hostFixture) {
-		asked := func(n *corev1.Node) bool { return n.Annotations[v1alpha1.UnclaimedAnnotation] != "" }
+		asked := func(n *corev1.Node) bool { return n.Annotations[v1beta1.UnclaimedAnnotation] != "" }
 		other, node := d.other("theirs"), &corev1.Node{}
-		node.Annotations = map[string]string{v1alpha1.LentToAnnotation: d.Node().Annotations[v1alpha1.LentToAnnotation]}
+		node.Annotations = map[string]string{v1beta1.LentToAnnotation: d.Node().Annotations[v1beta1.LentToAnnotation]}
 		other.register(node)
 		d.w.Pass(2 * time.Minute)
-		other.EditNode(func(n *corev1.Node) { delete(n.Annotations, v1alpha1.UnclaimedAnnotation) })
+		other.EditNode(func(n *corev1.Node) { delete(n.Annotations, v1beta1.UnclaimedAnnotation) })
 		d.w.Always("the Node stays", 20*time.Minute, func() bool { return !other.nodeGone() && !asked(other.Node()) })
 
-		d.annotateNode(v1alpha1.UnclaimedAnnotation, "true")
+		d.annotateNode(v1beta1.UnclaimedAnnotation, "true")
 		d.await("this controller claims its own Node", func() bool { return !asked(d.Node()) })
 	})
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -58,7 +58,7 @@ func TestInvalidSchedule_KeepsMachineUntilCorrectedOrDisabled(t *testing.T) {
 func TestTemplate_CorrectedBeforeMachineExists(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
 		allow := d.forbid("create Machine")
-		d.w.Add(d.Name, sim.Address(d.other("wrong").Name)).AwaitPhase(v1alpha1.PhaseError, time.Minute)
+		d.w.Add(d.Name, sim.Address(d.other("wrong").Name)).AwaitPhase(v1beta1.PhaseError, time.Minute)
 		bootstrap := d.WorkerConfig().GetUID()
 		allow()
 		d.Edit(sim.Address(d.Name))
@@ -76,12 +76,12 @@ func TestTemplate_CorrectedBeforeMachineExists(t *testing.T) {
 func TestExistingObjects_FollowTheirSchedules(t *testing.T) {
 	for _, file := range []string{"basic.yaml", "weekend-cron.yaml", "tainted.yaml"} {
 		withDesk(t, func(t *testing.T, d hostFixture) {
-			sm := manifest[v1alpha1.ScheduledMachine]("testdata/scheduledmachines/" + file)
+			sm := manifest[v1beta1.ScheduledMachine]("testdata/scheduledmachines/" + file)
 			sm.Namespace, sm.Name, sm.Spec.KillSwitch, sm.Spec.Schedule.Enabled = sim.Namespace, d.Name, false, nil
 			require.NoError(t, d.w.Management.Create(t.Context(), sm))
-			d.AwaitPhase(v1alpha1.PhaseInactive, 7*24*time.Hour)
+			d.AwaitPhase(v1beta1.PhaseInactive, 7*24*time.Hour)
 			next := d.SM().Status.NextActivation.Time
-			d.AwaitPhase(v1alpha1.PhasePending, 7*24*time.Hour)
+			d.AwaitPhase(v1beta1.PhasePending, 7*24*time.Hour)
 			require.WithinDuration(t, next, time.Now(), 2*time.Second, file)
 			require.True(t, d.SM().Status.InSchedule, file)
 		})

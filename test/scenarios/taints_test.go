@@ -11,21 +11,21 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 // noSchedule returns taints in the format key=value.
-func noSchedule(pairs ...string) (taints []v1alpha1.NodeTaint) {
+func noSchedule(pairs ...string) (taints []v1beta1.NodeTaint) {
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
-		taints = append(taints, v1alpha1.NodeTaint{Key: key, Value: value, Effect: corev1.TaintEffectNoSchedule})
+		taints = append(taints, v1beta1.NodeTaint{Key: key, Value: value, Effect: corev1.TaintEffectNoSchedule})
 	}
 	return taints
 }
 
 func (d hostFixture) specTaints(pairs ...string) {
-	d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule(pairs...) })
+	d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule(pairs...) })
 }
 
 // taintNode replaces the Node's taints, like an administrator.
@@ -47,7 +47,7 @@ func (d hostFixture) awaitTaints(want ...string) {
 }
 
 // registerWithoutController adds a machine, and stops the controller before its Node registers.
-func (d hostFixture) registerWithoutController(edit func(*v1alpha1.ScheduledMachine)) {
+func (d hostFixture) registerWithoutController(edit func(*v1beta1.ScheduledMachine)) {
 	d.w.Add(d.Name, edit)
 	d.await("the Machine exists", func() bool { return d.Machine() != nil })
 	d.w.StopController()
@@ -56,7 +56,7 @@ func (d hostFixture) registerWithoutController(edit func(*v1alpha1.ScheduledMach
 
 func TestTaints_FollowSpec(t *testing.T) {
 	withLent(t, specTainted, func(_ *testing.T, d hostFixture) {
-		d.awaitCondition("NodeTainted=True/"+v1alpha1.ReasonTaintsApplied, "")
+		d.awaitCondition("NodeTainted=True/"+v1beta1.ReasonTaintsApplied, "")
 		d.taintNode()
 		d.awaitTaints("lent=1")
 		d.taintNode("lent=changed", "admin")
@@ -64,18 +64,18 @@ func TestTaints_FollowSpec(t *testing.T) {
 		d.specTaints("lent=2")
 		d.awaitTaints("lent=2", "admin")
 
-		earlier := manifest[v1alpha1.ScheduledMachine]("testdata/scheduledmachines/tainted.yaml")
-		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = earlier.Spec.NodeTaints })
+		earlier := manifest[v1beta1.ScheduledMachine]("testdata/scheduledmachines/tainted.yaml")
+		d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.NodeTaints = earlier.Spec.NodeTaints })
 		d.awaitTaints("example.org/shared:PreferNoSchedule", "workload:NoExecute", "workload=batch", "admin")
 		d.specTaints()
 		d.awaitTaints("admin")
-		d.awaitCondition("NodeTainted=True/"+v1alpha1.ReasonNoTaints, "")
+		d.awaitCondition("NodeTainted=True/"+v1beta1.ReasonNoTaints, "")
 	})
 }
 
 func TestTaints_AreThereFromRegistration(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
-		d.registerWithoutController(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule("lent=1", "desk") })
+		d.registerWithoutController(func(sm *v1beta1.ScheduledMachine) { sm.Spec.NodeTaints = noSchedule("lent=1", "desk") })
 		d.awaitTaints(reclaim.TaintAgentNotArmed, "lent=1", "desk")
 
 		d.specTaints("lent=2")
@@ -89,7 +89,7 @@ func TestTaints_AreThereFromRegistration(t *testing.T) {
 
 func TestTaints_OfAServerAreThereFromRegistration(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
-		d.registerWithoutController(func(sm *v1alpha1.ScheduledMachine) {
+		d.registerWithoutController(func(sm *v1beta1.ScheduledMachine) {
 			sm.Spec.KillIfCommands, sm.Spec.NodeTaints = nil, noSchedule("lent=1", "rack")
 		})
 		d.awaitTaints("lent=1", "rack")
@@ -105,7 +105,7 @@ func TestTaints_OfAServerAreThereFromRegistration(t *testing.T) {
 // The API server rejects a Node that has a key and effect twice.
 func TestTaints_OfArgsAreNotRegisteredTwice(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
-		d.registerWithoutController(func(sm *v1alpha1.ScheduledMachine) {
+		d.registerWithoutController(func(sm *v1beta1.ScheduledMachine) {
 			sm.Spec.NodeTaints = noSchedule("lent=1", "desk")
 			sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"args":["--taints=lent=1:NoSchedule,big-desk:NoSchedule"]}`)
 		})

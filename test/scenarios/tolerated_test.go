@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -65,10 +65,10 @@ func TestDrain_EndsAlthoughAReplacementToleratesTheCordon(t *testing.T) {
 		d.add(spec).AwaitLent(5 * time.Minute)
 		created := d.runOperator()
 		d.spec(specClosed)
-		d.awaitOut(v1alpha1.PhaseInactive)
+		d.awaitOut(v1beta1.PhaseInactive)
 		require.Equal(t, 2, *created)
 		require.EqualValues(t, 1, d.w.Metric("fivespot_drains_total", "result=drained"))
-		d.requireEvents(0, v1alpha1.ReasonDrainTimedOut)
+		d.requireEvents(0, v1beta1.ReasonDrainTimedOut)
 	})
 }
 
@@ -81,7 +81,7 @@ func TestDrain_KnowsAReplacementAfterARestart(t *testing.T) {
 		d.w.Pass(time.Minute)
 		require.False(t, d.machineDeleted())
 		d.w.StartController(sim.Flags{})
-		d.awaitOut(v1alpha1.PhaseInactive)
+		d.awaitOut(v1beta1.PhaseInactive)
 		require.Equal(t, 2, *created)
 	})
 }
@@ -111,7 +111,7 @@ func TestDrain_EvictsAPodThatLandedBeforeALateCordon(t *testing.T) {
 		d.w.Pass(5 * time.Second)
 		d.createReplica("web", corev1.PodSpec{})
 		allow()
-		d.awaitOut(v1alpha1.PhaseInactive)
+		d.awaitOut(v1beta1.PhaseInactive)
 		require.EqualValues(t, d.Capacity+1, d.w.Metric("fivespot_evictions_total", "result=evicted"))
 	})
 }
@@ -129,7 +129,7 @@ func TestDrainTimeout_DeletesAReplacementThatToleratesTheCordon(t *testing.T) {
 		d.w.Await("no pod runs", 2*time.Minute, func() bool { return d.Containers() == 0 })
 		require.False(t, d.machineDeleted())
 		require.EqualValues(t, 1, d.w.Metric("fivespot_drains_total", "result=drained"))
-		d.requireEvents(0, v1alpha1.ReasonDrainTimedOut)
+		d.requireEvents(0, v1beta1.ReasonDrainTimedOut)
 	})
 }
 

@@ -7,13 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 // forAnHour is the schedule that lend --for 1h gives a new machine.
-func forAnHour(sm *v1alpha1.ScheduledMachine) {
-	sm.Spec.Schedule = v1alpha1.Schedule{Timezone: "UTC", Enabled: new(true), OpenUntil: &metav1.Time{Time: time.Now().Add(time.Hour)}}
+func forAnHour(sm *v1beta1.ScheduledMachine) {
+	sm.Spec.Schedule = v1beta1.Schedule{Timezone: "UTC", Enabled: new(true), OpenUntil: &metav1.Time{Time: time.Now().Add(time.Hour)}}
 }
 
 // staysOutForAWeek lets more than a week pass, in which the host has no Machine and is not woken.
@@ -34,10 +34,10 @@ func TestEmptySchedule_LendsForAnHourAndThenStaysClosed(t *testing.T) {
 		require.Nil(t, d.SM().Status.NextActivation)
 		d.w.Always("the host is lent", time.Until(end)-time.Second, d.Schedulable)
 
-		d.AwaitPhase(v1alpha1.PhaseInactive, 10*time.Minute)
+		d.AwaitPhase(v1beta1.PhaseInactive, 10*time.Minute)
 		d.staysOutForAWeek()
 		require.Nil(t, d.SM().Status.NextActivation)
-		require.Contains(t, d.Condition(v1alpha1.ConditionScheduled).Message, "spec.schedule has no hours")
+		require.Contains(t, d.Condition(v1beta1.ConditionScheduled).Message, "spec.schedule has no hours")
 
 		d.spec(`"schedule":{"windows":[{"daysOfWeek":["mon-sun"],"hoursOfDay":["19-6"]}]}`)
 		d.AwaitLent(24 * time.Hour)
@@ -50,10 +50,10 @@ func TestEmptySchedule_ReclaimedMachineDoesNotReturnAfterItsHour(t *testing.T) {
 		d.spec(`"afterReclaim":"Return","returnAfter":"12h"`)
 		d.AwaitLent(5 * time.Minute)
 		d.request()
-		d.AwaitPhase(v1alpha1.PhaseDisabled, 5*time.Minute)
+		d.AwaitPhase(v1beta1.PhaseDisabled, 5*time.Minute)
 		d.w.Pass(time.Minute)
 		require.Contains(t, d.SM().Status.Message, "Its schedule does not open again")
 		d.staysOutForAWeek()
-		require.Equal(t, v1alpha1.PhaseInactive, d.SM().Status.Phase)
+		require.Equal(t, v1beta1.PhaseInactive, d.SM().Status.Phase)
 	})
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/status"
@@ -16,7 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
-func (d hostFixture) isUnfit() bool { return blocked(d.Host) == v1alpha1.ReasonHostUnfit }
+func (d hostFixture) isUnfit() bool { return blocked(d.Host) == v1beta1.ReasonHostUnfit }
 
 // awaitRefusal waits until Ready shows a refusal.
 func (d hostFixture) awaitRefusal(reason k0smotron.JoinRefusalReason) {
@@ -39,7 +39,7 @@ func (d hostFixture) closeSchedule() {
 	d.t.Helper()
 	d.PowerOn()
 	d.spec(specClosed)
-	d.w.Await("it is inactive", 30*time.Minute, func() bool { return d.Phase() == v1alpha1.PhaseInactive })
+	d.w.Await("it is inactive", 30*time.Minute, func() bool { return d.Phase() == v1beta1.PhaseInactive })
 }
 
 func TestUnfitHost_StaysReportedByDayAndNight(t *testing.T) {
@@ -50,14 +50,14 @@ func TestUnfitHost_StaysReportedByDayAndNight(t *testing.T) {
 		d.w.Add(d.Name, sim.WakeOnLAN, openAtNight)
 		d.w.At(time.Now().Add(13*time.Hour), func() { d.PowerOn(); d.Unlock() })
 		d.w.At(time.Now().Add(22*time.Hour), d.Lock)
-		d.w.Await("it refuses", 5*time.Minute, func() bool { return d.Condition("Ready").Reason == v1alpha1.ReasonHostRefuses })
+		d.w.Await("it refuses", 5*time.Minute, func() bool { return d.Condition("Ready").Reason == v1beta1.ReasonHostRefuses })
 		refusedAt := time.Now().UTC()
 		d.monitor().awaitAlert(30 * time.Minute)
 		d.w.StopController()
 		d.w.StartController(sim.Flags{})
 		d.w.Always("it is reported", 14*time.Hour, d.isUnfit)
 
-		require.Equal(t, v1alpha1.PhaseInactive, d.SM().Status.Phase)
+		require.Equal(t, v1beta1.PhaseInactive, d.SM().Status.Phase)
 		require.Contains(t, fmt.Sprint(check.Machine(d.SM(), time.Now())), refusedAt.Format(time.DateOnly)+": "+k0smotron.DiskFull.Message())
 		require.Contains(t, status.NeedsPerson(&d.SM().Status, time.Now()).Message, refusedAt.Format("2006-01-02 15:04 MST"))
 		d.w.Always("it is reported", 12*time.Hour, d.isUnfit)
@@ -196,9 +196,9 @@ func TestUnfitHost_IsForgottenWhenALaterStepFails(t *testing.T) {
 
 func TestUnfitHost_HidesNoOtherFault(t *testing.T) {
 	each(t, map[string]func(hostFixture){
-		v1alpha1.ReasonInvalidSchedule:          func(d hostFixture) { d.spec(specInvalid) },
-		v1alpha1.ReasonMachineDeleting:          func(d hostFixture) { d.keepMachine().spec(specClosed) },
-		v1alpha1.ReasonWaitingForInfrastructure: func(d hostFixture) { d.Break(sim.NoLogin) },
+		v1beta1.ReasonInvalidSchedule:          func(d hostFixture) { d.spec(specInvalid) },
+		v1beta1.ReasonMachineDeleting:          func(d hostFixture) { d.keepMachine().spec(specClosed) },
+		v1beta1.ReasonWaitingForInfrastructure: func(d hostFixture) { d.Break(sim.NoLogin) },
 	}, func(t *testing.T, d hostFixture, reason string, begin func(hostFixture)) {
 		d.sleepUnfit()
 		begin(d)

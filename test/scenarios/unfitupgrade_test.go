@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/stored"
@@ -19,16 +19,16 @@ import (
 )
 
 // storedStatus returns the status of the ScheduledMachine in a fixture.
-func storedStatus(t *testing.T, fixture string) v1alpha1.ScheduledMachineStatus {
+func storedStatus(t *testing.T, fixture string) v1beta1.ScheduledMachineStatus {
 	t.Helper()
-	var sm v1alpha1.ScheduledMachine
+	var sm v1beta1.ScheduledMachine
 	first, _, _ := strings.Cut(string(stored.Read(t, fixture)), "\n---\n")
 	require.NoError(t, yaml.UnmarshalStrict([]byte(first), &sm))
 	return sm.Status
 }
 
 // upgradeFrom restarts the controller with a status that an earlier release has stored.
-func (d hostFixture) upgradeFrom(status v1alpha1.ScheduledMachineStatus) {
+func (d hostFixture) upgradeFrom(status v1beta1.ScheduledMachineStatus) {
 	d.t.Helper()
 	d.w.StopController()
 	sm := d.SM().DeepCopy()
@@ -47,18 +47,18 @@ func (d hostFixture) upgradeWithOtherK0s(meanwhile func(hostFixture)) metav1.Tim
 	d.w.Pass(5 * time.Minute)
 	status := storedStatus(d.t, "1.7.0/objects/unfit.yaml")
 	d.upgradeFrom(status)
-	return meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostUnfit).LastTransitionTime
+	return meta.FindStatusCondition(status.Conditions, v1beta1.ConditionHostUnfit).LastTransitionTime
 }
 
 func (d hostFixture) requireRefusal(reason k0smotron.JoinRefusalReason, since metav1.Time) {
 	d.t.Helper()
-	refusal, unfit := d.SM().Status.Refusal, d.Condition(v1alpha1.ConditionHostUnfit)
+	refusal, unfit := d.SM().Status.Refusal, d.Condition(v1beta1.ConditionHostUnfit)
 	require.NotNil(d.t, refusal)
 	require.EqualValues(d.t, reason, refusal.Reason)
 	require.Equal(d.t, "ws-1:22", refusal.Address)
 	require.True(d.t, since.Equal(&refusal.Since) && since.Equal(&unfit.LastTransitionTime), "%v: %v, %v", since, refusal, unfit)
 	require.Equal(d.t, reason.Message(), unfit.Message)
-	require.Contains(d.t, d.Condition(v1alpha1.ConditionReady).Message, reason.Message())
+	require.Contains(d.t, d.Condition(v1beta1.ConditionReady).Message, reason.Message())
 }
 
 func TestStoredRefusal_KeepsItsTimeAndGetsTheCurrentAdvice(t *testing.T) {
@@ -101,12 +101,12 @@ func TestStoredRefusal_KeepsEachReason(t *testing.T) {
 	}
 	require.Len(t, cases, 16)
 	cases["a mistyped annotation"] = refusal{k0smotron.FirewallAtRisk, fmt.Sprintf("The annotation %s is ignored: set it to none, ipv4, ipv6 or dual-stack. %s",
-		v1alpha1.KubeRouterAnnotation, cases["FirewallAtRisk"].Message)}
+		v1beta1.KubeRouterAnnotation, cases["FirewallAtRisk"].Message)}
 	each(t, cases, func(t *testing.T, d hostFixture, _ string, r refusal) {
 		d.PowerOff()
 		d.add("").w.Pass(15 * time.Minute)
 		status := storedStatus(t, "1.7.18/objects/unfit.yaml")
-		unfit := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionHostUnfit)
+		unfit := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionHostUnfit)
 		unfit.Message = r.Message
 		d.upgradeFrom(status)
 		d.w.Always("it is reported", 5*time.Minute, d.isUnfit)
@@ -145,7 +145,7 @@ func TestStoredWakeRecord_KeepsItsPause(t *testing.T) {
 }
 
 // upgradeAsleep upgrades from the status of a fixture while the host is off, and returns that status.
-func (d hostFixture) upgradeAsleep(fixture string) v1alpha1.ScheduledMachineStatus {
+func (d hostFixture) upgradeAsleep(fixture string) v1beta1.ScheduledMachineStatus {
 	d.t.Helper()
 	d.w.StopController()
 	d.PowerOff()

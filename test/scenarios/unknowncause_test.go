@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/test/sim"
@@ -17,7 +17,7 @@ import (
 
 // suspendedBy returns status.wake.suspendedBy.
 func (d hostFixture) suspendedBy() k0smotron.JoinRefusalReason {
-	return k0smotron.JoinRefusalReason(cmp.Or(d.SM().Status.Wake, &v1alpha1.WakeStatus{}).SuspendedBy)
+	return k0smotron.JoinRefusalReason(cmp.Or(d.SM().Status.Wake, &v1beta1.WakeStatus{}).SuspendedBy)
 }
 
 func TestRefusal_KeepsItsMachineAndEndsSoonAfterItsCause(t *testing.T) {
@@ -85,7 +85,7 @@ func TestUnknownCause_IsNotAssumedBetweenTheTwoWritesOfAFailure(t *testing.T) {
 		})
 		d.annotate(d.SM(), "example.org/reconcile", `"now"`)
 		d.w.Always("the cause is never unknown", time.Minute, func() bool {
-			return d.Condition(v1alpha1.ConditionWakeSuspended).Status == ""
+			return d.Condition(v1beta1.ConditionWakeSuspended).Status == ""
 		})
 		require.NotZero(t, readsBetween)
 		require.NotContains(t, fmt.Sprint(d.Events()), k0smotron.UnknownCause.Message())

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/test/framework/stored"
 	"5spot.finos.org/node-reclaim/test/sim"
@@ -75,8 +75,8 @@ func (d hostFixture) standing() map[string]any {
 		"deleted": d.machineDeleted(), "schedulable": d.Schedulable(), "pods": d.Containers(), "armed": d.Armed(), "packets": len(d.Packets()),
 	}
 	for _, kind := range []string{
-		v1alpha1.ConditionReady, v1alpha1.ConditionStalled, v1alpha1.ConditionHostAway, v1alpha1.ConditionHostUnfit,
-		v1alpha1.ConditionWakeSuspended, v1alpha1.ConditionReplacement,
+		v1beta1.ConditionReady, v1beta1.ConditionStalled, v1beta1.ConditionHostAway, v1beta1.ConditionHostUnfit,
+		v1beta1.ConditionWakeSuspended, v1beta1.ConditionReplacement,
 	} {
 		c := d.Condition(kind)
 		all[kind], all[kind+" since"] = string(c.Status)+"/"+c.Reason, c.LastTransitionTime.Unix()

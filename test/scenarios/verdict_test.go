@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -150,7 +150,7 @@ func TestVerdict_ExplainedWaitHasNoErrorAndNoAlert(t *testing.T) {
 		}, nothing},
 		"no agent is required": {func(d hostFixture) {
 			d.add("").Break(sim.NoAgentImage)
-			d.annotate(d.SM(), v1alpha1.AgentCheckAnnotation, `"off"`)
+			d.annotate(d.SM(), v1beta1.AgentCheckAnnotation, `"off"`)
 		}, nothing},
 		"another machine holds the host": {func(d hostFixture) {
 			d.other("ws-2").lend("").reclaim()
@@ -183,7 +183,7 @@ func TestVerdict_EndsWhenTheHostIsRepaired(t *testing.T) {
 		d.w.StopController()
 		d.w.StartController(sim.Flags{})
 		d.w.Pass(3 * time.Minute)
-		require.Equal(t, v1alpha1.ReasonHostUnfit, blocked(d.Host), "a restart does not move the deadline")
+		require.Equal(t, v1beta1.ReasonHostUnfit, blocked(d.Host), "a restart does not move the deadline")
 		d.awaitRefusal(k0smotron.DiskFull)
 		d.Refusal = 0
 		d.AwaitLent(5 * time.Minute)
@@ -204,9 +204,9 @@ func TestKillSwitch_ThatCannotBeRecordedHasAnEventAndAnAlert(t *testing.T) {
 		d.spec(specKill)
 		d.w.Pass(2 * time.Minute)
 		require.Equal(t, 1.0, d.w.Metric(failing))
-		d.requireEvents(1, v1alpha1.ReasonAPIError)
+		d.requireEvents(1, v1beta1.ReasonAPIError)
 		stop()
-		d.awaitOut(v1alpha1.PhaseTerminated)
+		d.awaitOut(v1beta1.PhaseTerminated)
 		require.Zero(t, d.w.Metric(failing))
 	})
 }
@@ -225,7 +225,7 @@ func TestWaitingOwner_IsInTheMessageColumn(t *testing.T) {
 
 func TestJoinQueue_FailedStatusUpdateIsRepeated(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
-		d.add(specClosed).AwaitPhase(v1alpha1.PhaseInactive, time.Minute)
+		d.add(specClosed).AwaitPhase(v1beta1.PhaseInactive, time.Minute)
 		for _, name := range "abcdef" {
 			d.w.Add(string(name)).SetUpTime = 4 * time.Minute
 		}

@@ -10,13 +10,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 // openAtNight is a schedule that opens when the world begins.
-func openAtNight(sm *v1alpha1.ScheduledMachine) {
-	sm.Spec.Schedule = v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"19-6"}, Timezone: "UTC", Enabled: new(true)}
+func openAtNight(sm *v1beta1.ScheduledMachine) {
+	sm.Spec.Schedule = v1beta1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"19-6"}, Timezone: "UTC", Enabled: new(true)}
 }
 
 func TestWake_HostThatIsOffJoins(t *testing.T) {
@@ -54,7 +54,7 @@ func TestWake_HostThatStaysOffGetsFewerPacketsAndACondition(t *testing.T) {
 		h.PowerOff()
 		w.Add("ws-1", sim.WakeOnLAN, openAtNight)
 		w.Pass(5 * time.Minute)
-		require.Empty(t, h.Condition(v1alpha1.ConditionWakeFailed).Status)
+		require.Empty(t, h.Condition(v1beta1.ConditionWakeFailed).Status)
 		w.KillLeader()
 		w.Pass(4 * time.Hour)
 		var minutes []int
@@ -64,11 +64,11 @@ func TestWake_HostThatStaysOffGetsFewerPacketsAndACondition(t *testing.T) {
 		require.Equal(t, []int{0, 2, 6, 14, 30, 62}, minutes)
 
 		w.Pass(10 * time.Hour)
-		require.Contains(t, h.Condition(v1alpha1.ConditionWakeFailed).Message, h.SM().Spec.WakeOnLAN.MACAddress, "in the morning")
+		require.Contains(t, h.Condition(v1beta1.ConditionWakeFailed).Message, h.SM().Spec.WakeOnLAN.MACAddress, "in the morning")
 		require.Less(t, slices.MaxFunc(h.Packets(), time.Time.Compare).Sub(sim.Monday()), 12*time.Hour)
 		h.Repair(sim.NoWakeOnLAN)
 		h.AwaitLent(11 * time.Hour)
-		require.Empty(t, h.Condition(v1alpha1.ConditionWakeFailed).Status)
+		require.Empty(t, h.Condition(v1beta1.ConditionWakeFailed).Status)
 	})
 }
 
@@ -77,11 +77,11 @@ func TestWake_LeavesAHostOffThatIsNotDue(t *testing.T) {
 		"held out": func(h *sim.Host) { h.Start(sim.Program) },
 		"disabled": func(h *sim.Host) {
 			h.PowerOff()
-			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = new(false) })
+			h.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Enabled = new(false) })
 		},
 		"kill switch": func(h *sim.Host) {
 			h.PowerOff()
-			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true })
+			h.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillSwitch = true })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -149,14 +149,14 @@ func TestWake_KeepEndsWakingUntilTheHostHasJoined(t *testing.T) {
 func TestWake_ReturnResumesWakingOnce(t *testing.T) {
 	withRefusals(t, func(t *testing.T, d hostFixture) {
 		resume := func() {
-			d.annotate(d.SM(), v1alpha1.ReleaseAnnotation, fmt.Sprintf("%q", d.SM().Status.WakeSuspension()))
+			d.annotate(d.SM(), v1beta1.ReleaseAnnotation, fmt.Sprintf("%q", d.SM().Status.WakeSuspension()))
 		}
 		d.Break(sim.KeepFile)
 		d.w.Add(d.Name, sim.WakeOnLAN, openAtNight)
 		d.awaitCondition("WakeSuspended=True/KeptByOwner", "")
 		d.PowerOff()
 		d.w.Pass(10 * time.Minute)
-		suspension := d.Condition(v1alpha1.ConditionWakeSuspended).Message
+		suspension := d.Condition(v1beta1.ConditionWakeSuspended).Message
 		require.Equal(t, suspension, d.SM().Status.Message)
 
 		resume()
@@ -168,7 +168,7 @@ func TestWake_ReturnResumesWakingOnce(t *testing.T) {
 
 		d.PowerOn() // in the morning
 		d.Repair(sim.KeepFile)
-		d.AwaitPhase(v1alpha1.PhaseInactive, 5*time.Minute)
+		d.AwaitPhase(v1beta1.PhaseInactive, 5*time.Minute)
 		require.Regexp(t, "^Out of schedule.*"+regexp.QuoteMeta(suspension), d.SM().Status.Message)
 		resume()
 		d.awaitCondition("WakeSuspended=/", "")
@@ -207,13 +207,13 @@ func TestWake_HostThatGoesOffBeforeItRegistersIsWoken(t *testing.T) {
 
 func TestWake_HoldOfAnotherObjectWithTheSameCardLastsUntilItEnds(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
-		d.w.Lent(d.Name, sim.WakeOnLAN, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.ReturnAfter = "2h" })
+		d.w.Lent(d.Name, sim.WakeOnLAN, func(sm *v1beta1.ScheduledMachine) { sm.Spec.ReturnAfter = "2h" })
 		d.reclaim()
 		d.spec(specClosed)
 		d.PowerOff()
 		card := *d.SM().Spec.WakeOnLAN
 		card.MACAddress = strings.ToUpper(strings.ReplaceAll(card.MACAddress, ":", "-"))
-		d.w.Add("its-other-name", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.WakeOnLAN = &card }).PowerOff()
+		d.w.Add("its-other-name", func(sm *v1beta1.ScheduledMachine) { sm.Spec.WakeOnLAN = &card }).PowerOff()
 		d.w.Pass(110 * time.Minute)
 		require.Empty(t, d.Packets())
 		d.w.Await("the host is woken", 15*time.Minute, d.On)

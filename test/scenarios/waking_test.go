@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -23,12 +23,12 @@ func TestFleet_RefusalDoesNotEndWakingForGood(t *testing.T) {
 
 func TestFleet_HeldHostIsNotWokenByItsSecondScheduledMachine(t *testing.T) {
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		h := w.Lent("ws-1", sim.WakeOnLAN, func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.Hold })
+		h := w.Lent("ws-1", sim.WakeOnLAN, func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.Hold })
 		second := sim.NewScheduledMachine("ws-1-weekend", sim.Address("ws-1"))
 		second.Spec.WakeOnLAN = h.SM().Spec.WakeOnLAN
 		require.NoError(t, w.Management.Create(t.Context(), second))
 		h.Start(sim.Program)
-		h.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
+		h.AwaitPhase(v1beta1.PhaseDisabled, time.Minute)
 		h.PowerOff()
 		w.Pass(time.Hour)
 		require.Empty(t, h.Packets())

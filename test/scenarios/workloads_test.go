@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/drain"
 	"5spot.finos.org/node-reclaim/test/sim"
@@ -45,7 +45,7 @@ func disruptionOf(pod *corev1.Pod) drain.Disruption {
 	return ""
 }
 
-func onlyAtNoon(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"12"} }
+func onlyAtNoon(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"12"} }
 
 var waysToLeave = map[drain.Disruption]func(hostFixture){
 	drain.Reclaimed:  func(d hostFixture) { d.Start(sim.Program) },
@@ -79,7 +79,7 @@ func TestJobPod_GetsFinalPhaseWithoutKubelet(t *testing.T) {
 		running, done := d.runJobPod("running"), d.runJobPod("done")
 		require.NoError(t, d.w.Child.Status().Patch(t.Context(), done(), client.RawPatch(types.MergePatchType, []byte(`{"status":{"phase":"Succeeded"}}`))))
 		d.Start(sim.Program)
-		d.AwaitPhase(v1alpha1.PhaseDisabled, 11*time.Second)
+		d.AwaitPhase(v1beta1.PhaseDisabled, 11*time.Second)
 		require.Equal(t, corev1.PodFailed, running().Status.Phase)
 		require.Equal(t, corev1.PodSucceeded, done().Status.Phase)
 	})
@@ -102,7 +102,7 @@ func TestJobPod_ConditionDoesNotDelayOwner(t *testing.T) {
 			d.Start(sim.Program)
 			d.w.Await("the Node is gone", 100*time.Millisecond, d.nodeGone)
 			d.w.Await("the pod has ended", time.Second, func() bool { return d.Containers() == 0 && pod().DeletionTimestamp != nil })
-			d.AwaitPhase(v1alpha1.PhaseDisabled, time.Minute)
+			d.AwaitPhase(v1beta1.PhaseDisabled, time.Minute)
 		})
 	}
 }
@@ -179,8 +179,8 @@ func TestSilentHost_ReleasesVolumesWhenKnownToBeOff(t *testing.T) {
 		d.runJobPod("first", claimedDisk)
 		d.PowerOff()
 		d.w.Pass(15 * time.Minute)
-		_, value, _ := strings.Cut(d.Condition(v1alpha1.ConditionHostAway).Message, v1alpha1.HostOffAnnotation+"=")
-		d.annotate(d.SM(), v1alpha1.HostOffAnnotation, strconv.Quote(strings.Fields(value)[0]))
+		_, value, _ := strings.Cut(d.Condition(v1beta1.ConditionHostAway).Message, v1beta1.HostOffAnnotation+"=")
+		d.annotate(d.SM(), v1beta1.HostOffAnnotation, strconv.Quote(strings.Fields(value)[0]))
 		d.w.Await("the confirmation releases the volume", 5*time.Second, tainted)
 
 		d.PowerOn()
@@ -194,7 +194,7 @@ func TestSilentHost_ReleasesVolumesWhenKnownToBeOff(t *testing.T) {
 func TestOwnCleanUp_PodsEndWithinFourSeconds(t *testing.T) {
 	for version, nodeGone := range map[string]time.Duration{"v1.34.3": 4 * time.Second, "v1.37.0": 100 * time.Millisecond} {
 		withDesk(t, func(t *testing.T, d hostFixture) {
-			d.w.Lent(d.Name, func(sm *v1alpha1.ScheduledMachine) {
+			d.w.Lent(d.Name, func(sm *v1beta1.ScheduledMachine) {
 				sm.Spec.BootstrapSpec.Spec.Raw = fmt.Appendf(nil, `{"version":"%s+k0s.0"}`, version)
 				sm.Spec.InfrastructureSpec.Spec.Raw = []byte(`{"address":"ws-1","customCleanUpCommands":["k0s stop","k0s reset"]}`)
 			})
@@ -212,7 +212,7 @@ func TestScheduleEnd_CordonsBeforeGracePeriod(t *testing.T) {
 		d.Edit(onlyAtNoon)
 		d.w.Pass(time.Second)
 		d.w.Always("pods run on", 4*time.Minute, func() bool { return !d.Schedulable() && d.Containers() == d.Capacity })
-		d.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
+		d.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"0-23"} })
 		d.AwaitLent(time.Second)
 	})
 }
@@ -272,7 +272,7 @@ func TestVolume_OfPodThatCannotBeDeletedDoesNotDelayOwner(t *testing.T) {
 		d.runJobPod("writer", claimedDisk)
 		d.forbid("delete Pod")
 		d.Start(sim.Program)
-		d.AwaitPhase(v1alpha1.PhaseEmergencyRemove, time.Second)
+		d.AwaitPhase(v1beta1.PhaseEmergencyRemove, time.Second)
 		d.w.ChildDown()
 		d.w.Await("the Machine is deleted when the outage is noticed", 14*time.Second, d.machineDeleted)
 	})

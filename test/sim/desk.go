@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"5spot.finos.org/node-reclaim/agent/desk"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // NoWakeOnLAN is a host that ignores the magic packet.
@@ -31,8 +31,8 @@ type seat struct {
 }
 
 // WakeOnLAN sets spec.wakeOnLAN for the host that has the ScheduledMachine's name.
-func WakeOnLAN(sm *v1alpha1.ScheduledMachine) {
-	sm.Spec.WakeOnLAN = &v1alpha1.WakeOnLAN{MACAddress: macOf(sm.Name).String(), Address: "192.0.2.255"}
+func WakeOnLAN(sm *v1beta1.ScheduledMachine) {
+	sm.Spec.WakeOnLAN = &v1beta1.WakeOnLAN{MACAddress: macOf(sm.Name).String(), Address: "192.0.2.255"}
 }
 
 func macOf(name string) net.HardwareAddr {

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 )
 
@@ -25,9 +25,9 @@ type green struct {
 
 func (h *Host) checkGreen() {
 	sm := h.scheduled
-	idle := sm != nil && h.isDue() && meta.IsStatusConditionTrue(sm.Status.Conditions, v1alpha1.ConditionReady) && !h.takesPods()
+	idle := sm != nil && h.isDue() && meta.IsStatusConditionTrue(sm.Status.Conditions, v1beta1.ConditionReady) && !h.takesPods()
 	h.green.set(idle, func(check func()) { h.awaitBy(time.Now(), greenLimit, check) }, func() {
-		h.violated(RuleGreen, "Ready is True with the reason %s", h.Condition(v1alpha1.ConditionReady).Reason)
+		h.violated(RuleGreen, "Ready is True with the reason %s", h.Condition(v1beta1.ConditionReady).Reason)
 	})
 }
 

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
@@ -84,7 +84,7 @@ type Host struct {
 	// sends heartbeats.
 	nodeName, reports string
 	node              *corev1.Node
-	scheduled         *v1alpha1.ScheduledMachine
+	scheduled         *v1beta1.ScheduledMachine
 
 	// outSince is since when the machine has to stay out of its cluster; zero while it has not.
 	outSince        time.Time
@@ -106,7 +106,7 @@ func (w *World) Host(name string) *Host {
 		defects: map[Defect]bool{}, programs: map[string]bool{}, containers: map[types.UID]bool{},
 	}
 	h.agent = &agent{h: h}
-	h.scheduled, _ = w.management.Tables.Get(scheduledMachineKind(), managed(name)).(*v1alpha1.ScheduledMachine)
+	h.scheduled, _ = w.management.Tables.Get(scheduledMachineKind(), managed(name)).(*v1beta1.ScheduledMachine)
 	w.byName[name], w.byAddress[name], w.byNode[name] = h, h, h
 	return h
 }

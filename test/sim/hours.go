@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
@@ -32,8 +32,8 @@ func (h *Host) leaveLimit() (limit time.Duration, limited bool) {
 	}
 	grace, _ := time.ParseDuration(string(sm.Spec.GracefulShutdownTimeout))
 	drain, _ := time.ParseDuration(string(sm.Spec.NodeDrainTimeout))
-	paused := h.Condition(v1alpha1.ConditionShuttingDown).Reason == v1alpha1.ReasonPaused
-	invalid := h.Condition(v1alpha1.ConditionStalled).Reason == v1alpha1.ReasonInvalidSchedule
+	paused := h.Condition(v1beta1.ConditionShuttingDown).Reason == v1beta1.ReasonPaused
+	invalid := h.Condition(v1beta1.ConditionStalled).Reason == v1beta1.ReasonInvalidSchedule
 	return grace + drain, drain > 0 && !paused && !invalid
 }
 

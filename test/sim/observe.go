@@ -13,14 +13,14 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // SM returns the ScheduledMachine with the host's name, or nil.
-func (h *Host) SM() *v1alpha1.ScheduledMachine { return h.scheduled }
+func (h *Host) SM() *v1beta1.ScheduledMachine { return h.scheduled }
 
 // Phase returns the phase of the ScheduledMachine, or "".
-func (h *Host) Phase() v1alpha1.Phase {
+func (h *Host) Phase() v1beta1.Phase {
 	if h.scheduled == nil {
 		return ""
 	}

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/test/sim"
@@ -38,7 +38,7 @@ func violated(t *testing.T, plant replica.Plant) map[sim.Rule]string {
 
 // lateRecords stores the record of a removal only after it has returned.
 func lateRecords(ctx context.Context, c client.Client, _ string, object client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
-	sm := object.(*v1alpha1.ScheduledMachine).DeepCopy()
+	sm := object.(*v1beta1.ScheduledMachine).DeepCopy()
 	if !sm.Status.Reclaim.Holds() || sm.Status.Reclaim.NodeDeletedAt != nil {
 		return c.Status().Patch(ctx, object, patch)
 	}
@@ -58,10 +58,10 @@ type lagging struct{ client.Client }
 
 func (c lagging) Get(ctx context.Context, key types.NamespacedName, into client.Object, opts ...client.GetOption) error {
 	err := c.Client.Get(ctx, key, into, opts...)
-	sm, ok := into.(*v1alpha1.ScheduledMachine)
+	sm, ok := into.(*v1beta1.ScheduledMachine)
 	if err == nil && ok && sm.Status.Reclaim.Holds() && time.Since(sm.Status.Reclaim.ObservedAt.Time) < 10*time.Second {
 		sm.ResourceVersion, sm.Status.Reclaim, sm.Spec.Schedule.Enabled = "older", nil, new(true)
-		delete(sm.Annotations, v1alpha1.HoldAnnotation)
+		delete(sm.Annotations, v1beta1.HoldAnnotation)
 	}
 	return err
 }
@@ -105,8 +105,8 @@ func TestPlantedFault_RequestIsNotHandled(t *testing.T) {
 func TestPlantedFault_StatusIsNoLongerWritten(t *testing.T) {
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
 		w.Allow(sim.RuleGreen)
-		h := w.Add("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"20-6"} })
-		h.AwaitPhase(v1alpha1.PhaseInactive, time.Minute)
+		h := w.Add("ws-1", func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"20-6"} })
+		h.AwaitPhase(v1beta1.PhaseInactive, time.Minute)
 		w.Intercept(func(sim.Request) sim.Answer { return sim.Answer{Refuse: errors.New("connection refused")} })
 		w.Pass(70 * time.Minute)
 		require.Len(t, w.Violations(), 1)
@@ -117,7 +117,7 @@ func TestPlantedFault_StatusIsNoLongerWritten(t *testing.T) {
 func TestPlantedFault_PodsOutliveTheDrain(t *testing.T) {
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
 		w.Allow(sim.RuleHours)
-		w.Lent("ws-1", func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"19"} })
+		w.Lent("ws-1", func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"19"} })
 		w.Intercept(func(sim.Request) sim.Answer { return sim.Answer{Refuse: errors.New("connection refused")} })
 		w.Await("a rule is violated", 2*time.Hour, func() bool { return len(w.Violations()) > 0 })
 		require.Equal(t, sim.RuleHours, w.Violations()[0].Rule)

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // JoinAmongRefusals returns how long willing hosts take to become Active, if they are due together
@@ -23,7 +23,7 @@ func JoinAmongRefusals(t *testing.T, willing, refusing int) (took time.Duration)
 			}
 		}
 		took = w.Await("the willing hosts are Active", 12*time.Hour, func() bool {
-			for len(hosts) > 0 && hosts[0].Phase() == v1alpha1.PhaseActive {
+			for len(hosts) > 0 && hosts[0].Phase() == v1beta1.PhaseActive {
 				hosts = hosts[1:]
 			}
 			return len(hosts) == 0

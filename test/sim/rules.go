@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/internal/times"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
@@ -200,7 +200,7 @@ func (w *World) eventStored(event *eventsv1.Event) {
 	w.events[name] = append(w.events[name], event)
 	w.note(name, "5spot: event %s", event.Reason)
 	h := w.byName[name]
-	if h == nil || event.Reason != v1alpha1.ReasonEmergencyReclaim {
+	if h == nil || event.Reason != v1beta1.ReasonEmergencyReclaim {
 		return
 	}
 	switch {
@@ -237,7 +237,7 @@ func (w *World) machineChanged(change apiserver.Change) {
 	if change.Old != nil || w.faults.serving == nil {
 		return
 	}
-	h := w.byName[change.New.GetLabels()[v1alpha1.ScheduledMachineLabel]]
+	h := w.byName[change.New.GetLabels()[v1beta1.ScheduledMachineLabel]]
 	if h == nil {
 		return
 	}
@@ -256,7 +256,7 @@ func (w *World) machineChanged(change apiserver.Change) {
 
 // scheduledMachineChanged follows whether the machine has to stay out.
 func (h *Host) scheduledMachineChanged(change apiserver.Change) {
-	sm, _ := change.New.(*v1alpha1.ScheduledMachine)
+	sm, _ := change.New.(*v1beta1.ScheduledMachine)
 	h.scheduled = sm
 	out := sm != nil && (sm.Status.Reclaim.Holds() || sm.Spec.KillSwitch || !sm.Spec.IsEnabled())
 	switch {

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Run runs a scenario in a new World whose controller has just started. time.Now is virtual in it.
@@ -71,26 +71,26 @@ func (w *World) Always(what string, d time.Duration, holds func() bool) {
 func (w *World) At(due time.Time, event func()) { w.loop.At(due, event) }
 
 // Edit changes a ScheduledMachine.
-type Edit = func(*v1alpha1.ScheduledMachine)
+type Edit = func(*v1beta1.ScheduledMachine)
 
 // NewScheduledMachine returns a ScheduledMachine with the CRD's defaults, for the host of that name.
 // Its schedule is always open, and Program takes it out.
-func NewScheduledMachine(name string, edits ...Edit) *v1alpha1.ScheduledMachine {
-	sm := &v1alpha1.ScheduledMachine{
+func NewScheduledMachine(name string, edits ...Edit) *v1beta1.ScheduledMachine {
+	sm := &v1beta1.ScheduledMachine{
 		ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: name},
-		Spec: v1alpha1.ScheduledMachineSpec{
+		Spec: v1beta1.ScheduledMachineSpec{
 			ClusterName: ClusterName,
-			Schedule:    v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC", Enabled: new(true)},
-			BootstrapSpec: v1alpha1.ObjectTemplate{
+			Schedule:    v1beta1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC", Enabled: new(true)},
+			BootstrapSpec: v1beta1.ObjectTemplate{
 				APIVersion: "bootstrap.cluster.x-k8s.io/v1beta1", Kind: "K0sWorkerConfig",
 				Spec: runtime.RawExtension{Raw: []byte(`{"version":"v1.37.0+k0s.0"}`)},
 			},
-			InfrastructureSpec:      v1alpha1.ObjectTemplate{APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine"},
+			InfrastructureSpec:      v1beta1.ObjectTemplate{APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine"},
 			Priority:                new(int32(50)),
 			GracefulShutdownTimeout: "5m",
 			NodeDrainTimeout:        "5m",
 			KillIfCommands:          []string{Program},
-			AfterReclaim:            v1alpha1.Return,
+			AfterReclaim:            v1beta1.Return,
 		},
 	}
 	Address(name)(sm)
@@ -102,7 +102,7 @@ func NewScheduledMachine(name string, edits ...Edit) *v1alpha1.ScheduledMachine 
 
 // Address sets the address of the host in a ScheduledMachine.
 func Address(address string) Edit {
-	return func(sm *v1alpha1.ScheduledMachine) {
+	return func(sm *v1beta1.ScheduledMachine) {
 		sm.Spec.InfrastructureSpec.Spec.Raw = fmt.Appendf(nil, `{"address":%q,"port":22,"user":"root","sshKeyRef":{"name":"ssh"}}`, address)
 	}
 }
@@ -128,14 +128,14 @@ func (w *World) Lent(name string, edits ...Edit) *Host {
 func (h *Host) AwaitLent(limit time.Duration) {
 	h.w.t.Helper()
 	h.w.Await(h.Name+" is lent", limit, func() bool {
-		return h.Phase() == v1alpha1.PhaseActive && h.Schedulable() && h.Containers() >= h.Capacity &&
+		return h.Phase() == v1beta1.PhaseActive && h.Schedulable() && h.Containers() >= h.Capacity &&
 			(h.Armed() || len(h.scheduled.Spec.KillIfCommands) == 0 || h.has(NoAgentImage) || h.has(AgentDead))
 	})
 	h.w.Pass(5 * time.Second)
 }
 
 // AwaitPhase waits for a phase of the host's ScheduledMachine.
-func (h *Host) AwaitPhase(phase v1alpha1.Phase, limit time.Duration) {
+func (h *Host) AwaitPhase(phase v1beta1.Phase, limit time.Duration) {
 	h.w.t.Helper()
 	h.w.Await(h.Name+" is in phase "+string(phase), limit, func() bool { return h.Phase() == phase })
 }
@@ -145,7 +145,7 @@ func (h *Host) Edit(edit Edit) {
 	h.w.t.Helper()
 	require.NotNil(h.w.t, h.scheduled, "the ScheduledMachine is gone")
 	h.Note("administrator: edits the ScheduledMachine")
-	h.w.management.Mutate(scheduledMachineKind(), managed(h.Name), func(o client.Object) { edit(o.(*v1alpha1.ScheduledMachine)) })
+	h.w.management.Mutate(scheduledMachineKind(), managed(h.Name), func(o client.Object) { edit(o.(*v1beta1.ScheduledMachine)) })
 }
 
 // EditNode changes the host's Node, its status too.

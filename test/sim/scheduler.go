@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
@@ -79,7 +79,7 @@ func outOfService(node *corev1.Node) bool {
 // Kubernetes or the product.
 func schedulable(node *corev1.Node) bool {
 	return readyOf(node) == corev1.ConditionTrue && !node.Spec.Unschedulable && !underPressure(node) && !slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool {
-		return t.Effect != corev1.TaintEffectPreferNoSchedule && (strings.HasPrefix(t.Key, "node.kubernetes.io/") || strings.HasPrefix(t.Key, v1alpha1.GroupVersion.Group))
+		return t.Effect != corev1.TaintEffectPreferNoSchedule && (strings.HasPrefix(t.Key, "node.kubernetes.io/") || strings.HasPrefix(t.Key, v1beta1.GroupVersion.Group))
 	})
 }
 

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
@@ -125,7 +125,7 @@ func (h *Host) refusal(config *unstructured.Unstructured) int {
 	if !asksHost(config) {
 		return 0
 	}
-	sm, _ := h.w.management.Tables.Get(scheduledMachineKind(), managed(config.GetName())).(*v1alpha1.ScheduledMachine)
+	sm, _ := h.w.management.Tables.Get(scheduledMachineKind(), managed(config.GetName())).(*v1beta1.ScheduledMachine)
 	switch {
 	case h.has(KeepFile):
 		return hostscripts.StatusKept

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 )
 
@@ -94,7 +94,7 @@ func (w *World) record(name string, change apiserver.Change) {
 func facts(object client.Object) []string {
 	var all []string
 	switch o := object.(type) {
-	case *v1alpha1.ScheduledMachine:
+	case *v1beta1.ScheduledMachine:
 		all = []string{"phase " + string(o.Status.Phase) + " (" + o.Status.Message + ")", "held=" + strconv.FormatBool(o.Status.Reclaim.Holds())}
 		for _, c := range o.Status.Conditions {
 			all = append(all, c.Type+"="+string(c.Status)+"/"+c.Reason)

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
 	"5spot.finos.org/node-reclaim/test/sim/loop"
@@ -99,7 +99,7 @@ func workerConfigKind() schema.GroupKind {
 	return schema.GroupKind{Group: "bootstrap.cluster.x-k8s.io", Kind: "K0sWorkerConfig"}
 }
 func scheduledMachineKind() schema.GroupKind {
-	return schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "ScheduledMachine"}
+	return schema.GroupKind{Group: v1beta1.GroupVersion.Group, Kind: "ScheduledMachine"}
 }
 func nodeKind() schema.GroupKind      { return schema.GroupKind{Kind: "Node"} }
 func podKind() schema.GroupKind       { return schema.GroupKind{Kind: "Pod"} }

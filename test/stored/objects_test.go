@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/stored"
 )
@@ -26,7 +26,7 @@ import (
 type objects map[string]*unstructured.Unstructured
 
 // eachWith runs a subtest for each fixture that has an object of a kind.
-func eachWith(t *testing.T, kind string, test func(*testing.T, objects, *v1alpha1.ScheduledMachine)) {
+func eachWith(t *testing.T, kind string, test func(*testing.T, objects, *v1beta1.ScheduledMachine)) {
 	t.Helper()
 	count := 0
 	stored.Each(t, "*/objects/*.yaml", func(t *testing.T, fixture string) {
@@ -45,9 +45,9 @@ func eachWith(t *testing.T, kind string, test func(*testing.T, objects, *v1alpha
 }
 
 // decode fails at a field that the Go types lack.
-func decode(t *testing.T, object *unstructured.Unstructured) *v1alpha1.ScheduledMachine {
+func decode(t *testing.T, object *unstructured.Unstructured) *v1beta1.ScheduledMachine {
 	t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(object.Object, sm, true))
 	return sm
 }
@@ -90,7 +90,7 @@ func TestIndex_ListsEveryFixture(t *testing.T) {
 }
 
 func TestScheduledMachine_SurvivesTheGoTypes(t *testing.T) {
-	eachWith(t, "ScheduledMachine", func(t *testing.T, all objects, sm *v1alpha1.ScheduledMachine) {
+	eachWith(t, "ScheduledMachine", func(t *testing.T, all objects, sm *v1beta1.ScheduledMachine) {
 		requireKept(t, all["ScheduledMachine"].Object, encode(t, sm), "")
 	})
 }
@@ -100,11 +100,11 @@ func TestObjects_SurviveTheCRDs(t *testing.T) {
 	server := controlplane.ForTest(t, controlplane.Options{CRDs: []string{deploy + "/crds", deploy + "/schedules"}})
 	c, err := client.New(server.Config, client.Options{FieldValidation: metav1.FieldValidationStrict})
 	require.NoError(t, err)
-	eachWith(t, "ScheduledMachine", func(t *testing.T, all objects, _ *v1alpha1.ScheduledMachine) {
+	eachWith(t, "ScheduledMachine", func(t *testing.T, all objects, _ *v1beta1.ScheduledMachine) {
 		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "stored-"}}
 		require.NoError(t, c.Create(t.Context(), namespace))
 		for kind, want := range all {
-			if strings.HasSuffix(want.GroupVersionKind().Group, v1alpha1.GroupVersion.Group) {
+			if strings.HasSuffix(want.GroupVersionKind().Group, v1beta1.GroupVersion.Group) {
 				t.Run(kind, func(t *testing.T) { requireServed(t, c, namespace.Name, want) })
 			}
 		}

@@ -16,7 +16,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/agent/config"
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/status"
@@ -39,7 +39,7 @@ func requireSameJSON(t *testing.T, text string, parsed any, ignored ...string) {
 
 func TestHoldAnnotation_IsReadWhole(t *testing.T) {
 	count := 0
-	eachWith(t, "ScheduledMachine", func(t *testing.T, _ objects, sm *v1alpha1.ScheduledMachine) {
+	eachWith(t, "ScheduledMachine", func(t *testing.T, _ objects, sm *v1beta1.ScheduledMachine) {
 		if text, held := sm.Annotations["5spot.finos.org/hold"]; held {
 			count++
 			requireSameJSON(t, text, sm.CopiedHold())
@@ -51,7 +51,7 @@ func TestHoldAnnotation_IsReadWhole(t *testing.T) {
 
 // configBefore2 returns the configuration that releases before 2.0.0 wrote. They did not compare a plain
 // entry with a space with the command name.
-func configBefore2(sm *v1alpha1.ScheduledMachine) reclaim.Config {
+func configBefore2(sm *v1beta1.ScheduledMachine) reclaim.Config {
 	c := reclaim.ConfigFor(sm.Spec.KillIfCommands)
 	c.MatchCommands = slices.DeleteFunc(c.MatchCommands, func(name string) bool {
 		return strings.Contains(name, " ") && slices.Contains(c.MatchArgvSubstrings, name)
@@ -60,12 +60,12 @@ func configBefore2(sm *v1alpha1.ScheduledMachine) reclaim.Config {
 }
 
 func TestMachine_StillBelongsToItsScheduledMachine(t *testing.T) {
-	eachWith(t, "Machine", func(t *testing.T, all objects, sm *v1alpha1.ScheduledMachine) {
+	eachWith(t, "Machine", func(t *testing.T, all objects, sm *v1beta1.ScheduledMachine) {
 		machine := all["Machine"]
 		node, _ := capi.NodeRef(machine)
-		require.Equal(t, cmp.Or(sm.Status.NodeRef, &v1alpha1.NodeReference{}).Name, node)
+		require.Equal(t, cmp.Or(sm.Status.NodeRef, &v1beta1.NodeReference{}).Name, node)
 		require.Equal(t, k0smotron.UsesSystemHostname(sm), k0smotron.KeepsHostname(sm, machine))
-		if check, known := machine.GetAnnotations()[v1alpha1.JoinCheckAnnotation]; known {
+		if check, known := machine.GetAnnotations()[v1beta1.JoinCheckAnnotation]; known {
 			before, now := configBefore2(sm).Hash(), reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash()
 			require.Equal(t, before != now, k0smotron.JoinCheckOutdated(sm, machine))
 			require.Contains(t, check, before)
@@ -81,14 +81,14 @@ func TestMachine_StillBelongsToItsScheduledMachine(t *testing.T) {
 			old := all[current.GetKind()]
 			require.True(t, capi.OwnedBy(old, sm))
 			require.Subset(t, old.GetLabels(), current.GetLabels())
-			const hash = v1alpha1.TemplateHashAnnotation
+			const hash = v1beta1.TemplateHashAnnotation
 			require.Equal(t, old.GetAnnotations()[hash], current.GetAnnotations()[hash], current.GetKind())
 		}
 	})
 }
 
 func TestNodeAnnotations_AreReadWhole(t *testing.T) {
-	eachWith(t, "Node", func(t *testing.T, all objects, sm *v1alpha1.ScheduledMachine) {
+	eachWith(t, "Node", func(t *testing.T, all objects, sm *v1beta1.ScheduledMachine) {
 		annotations := all["Node"].GetAnnotations()
 		text := annotations[reclaim.AnnotationAgentState]
 		state, err := reclaim.ParseAgentState(text)
@@ -105,7 +105,7 @@ func TestNodeAnnotations_AreReadWhole(t *testing.T) {
 }
 
 func TestAgentConfig_HasTheValuesOfTheSpec(t *testing.T) {
-	eachWith(t, "ConfigMap", func(t *testing.T, all objects, sm *v1alpha1.ScheduledMachine) {
+	eachWith(t, "ConfigMap", func(t *testing.T, all objects, sm *v1beta1.ScheduledMachine) {
 		require.Equal(t, reclaim.ConfigMapName(sm.Status.NodeRef.Name), all["ConfigMap"].GetName())
 		text, _, err := unstructured.NestedString(all["ConfigMap"].Object, "data", reclaim.ConfigKey)
 		require.NoError(t, err)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Each part breaks a healthy installation, and repairs it again.
@@ -243,7 +243,7 @@ func serverCertificateHasExpired(t *testing.T, i *installation) {
 
 func TestCheck_WarnsOfACRDThatIsBeingDeleted(t *testing.T) {
 	i := healthyInstallation(t)
-	kubectl(t, i.Management, `-n team-a patch sm ws-1 ws-2 --type=merge -p {"metadata":{"finalizers":["`+v1alpha1.Finalizer+`"]}}`,
+	kubectl(t, i.Management, `-n team-a patch sm ws-1 ws-2 --type=merge -p {"metadata":{"finalizers":["`+v1beta1.Finalizer+`"]}}`,
 		"delete -k deploy/crds --wait=false", "apply --server-side --force-conflicts -k deploy/crds")
 	i.finds(t, `warning crd: the CRD is being deleted.* apply the manifests again once it is gone \[\] => kubectl get sm -A .*`)
 }

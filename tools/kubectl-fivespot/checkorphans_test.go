@@ -8,13 +8,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // capiMachine returns a Machine without a ScheduledMachine. label is the ScheduledMachine's name, or "".
 func capiMachine(namespace, name, label string) string {
 	if label != "" {
-		label = v1alpha1.ScheduledMachineLabel + ": " + label
+		label = v1beta1.ScheduledMachineLabel + ": " + label
 	}
 	return fmt.Sprintf(`apiVersion: cluster.x-k8s.io/v1beta2, kind: Machine, metadata: {namespace: %s, name: %s, labels: {%s}},
   spec: {clusterName: team-a-child, bootstrap: {dataSecretName: none},

@@ -16,7 +16,7 @@ import (
 	"k8s.io/client-go/util/csaupgrade"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
@@ -98,7 +98,7 @@ func (g gitOps) keepsChanges(t *testing.T) {
 	g.sh(t, `sed '/returnAfter/d' vendor/5spot/samples/scheduledmachine.yaml | kubectl create -f -`)
 	manifest := g.export(t)
 	unstructured.RemoveNestedField(manifest.Object, "spec", "afterReclaim")
-	changeAndSync := func(t *testing.T, command string) *v1alpha1.ScheduledMachine {
+	changeAndSync := func(t *testing.T, command string) *v1beta1.ScheduledMachine {
 		g.deleteMachine(t)
 		g.sync(t, manifest)
 		g.sh(t, "kubectl -n team-a "+command)
@@ -182,7 +182,7 @@ func (g gitOps) export(t *testing.T) *unstructured.Unstructured {
 	return &list.Items[0]
 }
 
-func (g gitOps) requireStored(t *testing.T, want *v1alpha1.ScheduledMachine) {
+func (g gitOps) requireStored(t *testing.T, want *v1beta1.ScheduledMachine) {
 	t.Helper()
 	got := g.stored(t, "team-a")
 	require.Equal(t, want.Spec, got.Spec)
@@ -192,7 +192,7 @@ func (g gitOps) requireStored(t *testing.T, want *v1alpha1.ScheduledMachine) {
 
 func (g gitOps) deleteMachine(t *testing.T) {
 	t.Helper()
-	require.NoError(t, g.admin.DeleteAllOf(t.Context(), &v1alpha1.ScheduledMachine{}, client.InNamespace("team-a")))
+	require.NoError(t, g.admin.DeleteAllOf(t.Context(), &v1beta1.ScheduledMachine{}, client.InNamespace("team-a")))
 }
 
 func (g gitOps) sh(t *testing.T, script string) string {

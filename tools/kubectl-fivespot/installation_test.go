@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
@@ -81,11 +81,11 @@ func (i *installation) lend(t *testing.T, name string) {
 	bootstrap, err := capi.Bootstrap(sm)
 	require.NoError(t, err)
 	m := capi.Machine(sm)
-	m.SetAnnotations(labels.Merge(m.GetAnnotations(), labels.Set{v1alpha1.JoinSpecAnnotation: k0smotron.JoinSpec(sm)}))
+	m.SetAnnotations(labels.Merge(m.GetAnnotations(), labels.Set{v1beta1.JoinSpecAnnotation: k0smotron.JoinSpec(sm)}))
 	require.NoError(t, i.Admin.Create(t.Context(), bootstrap))
 	require.NoError(t, i.Admin.Create(t.Context(), m))
 	require.NoError(t, yaml.Unmarshal(fmt.Appendf(nil, "{observedGeneration: 1000, nodeRef: {name: %s}, conditions: ["+isTrue+","+isTrue+"]}",
-		name, v1alpha1.ConditionReady, v1alpha1.ConditionAgentReady), &sm.Status))
+		name, v1beta1.ConditionReady, v1beta1.ConditionAgentReady), &sm.Status))
 	require.NoError(t, i.Admin.Status().Update(t.Context(), sm))
 }
 

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
@@ -63,7 +63,7 @@ func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) []string
 	if err != nil || cmd.Context().Err() != nil {
 		return nil // create reports the error, and after a signal only the result matters
 	}
-	machines := make([]v1alpha1.ScheduledMachine, len(lent))
+	machines := make([]v1beta1.ScheduledMachine, len(lent))
 	for i, m := range lent {
 		sm, err := m.Typed()
 		if err != nil {
@@ -83,7 +83,7 @@ func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) []string
 	}
 }
 
-func (p *plugin) clusterWarnings(cmd *cobra.Command, c client.Client, machines []v1alpha1.ScheduledMachine) (notes []string) {
+func (p *plugin) clusterWarnings(cmd *cobra.Command, c client.Client, machines []v1beta1.ScheduledMachine) (notes []string) {
 	checker := &check.Checker{Client: c, Namespace: machines[0].Namespace}
 	// All machines of a command have the same cluster.
 	if warning := checker.PodSecurity(cmd.Context(), &machines[0], cmp.Or(p.podSecurityTimeout, defaultPodSecurityTimeout)); warning != "" {
@@ -192,7 +192,7 @@ func (p *plugin) writeLent(to io.Writer, o *lendOptions, lent []*lend.Machine, u
 }
 
 // describeDefaults returns the hours and programs of a machine that was created without --like.
-func describeDefaults(sm *v1alpha1.ScheduledMachine) string {
+func describeDefaults(sm *v1beta1.ScheduledMachine) string {
 	hours := "every night from 19:00 to 7:00 and at weekends (" + sm.Spec.Schedule.Timezone + ")"
 	if sm.Spec.Schedule.IsEmpty() {
 		hours = "only this once, and has no weekly hours"
@@ -201,7 +201,7 @@ func describeDefaults(sm *v1alpha1.ScheduledMachine) string {
 		sm.Name, sm.Spec.ClusterName, hours, cmp.Or(strings.Join(sm.Spec.KillIfCommands, ", "), "none"))
 }
 
-func (p *plugin) outcome(sm *v1alpha1.ScheduledMachine, existed bool, until time.Time) string {
+func (p *plugin) outcome(sm *v1beta1.ScheduledMachine, existed bool, until time.Time) string {
 	if existed && until.IsZero() {
 		return "unchanged, because it exists"
 	}

@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -60,7 +60,7 @@ func TestLend_CopiesTheOwnAddressUnchanged(t *testing.T) {
 	const path = "../../controller/k0smotron/testdata/pasted-script.yaml"
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	var sample v1alpha1.ScheduledMachine
+	var sample v1beta1.ScheduledMachine
 	require.NoError(t, yaml.Unmarshal(text, &sample))
 	api := newAPI()
 	for _, step := range [][2]string{{"ws-1", path}, {"ws-2", "ws-1"}} {
@@ -154,7 +154,7 @@ func TestLend_AppliesNoRuntimeFieldsInADryRun(t *testing.T) {
 func TestLend_RefusesAMachineThatIsBeingDeleted(t *testing.T) {
 	api := withModel(t)
 	sm := stored(t, api, "ws-1")
-	sm.Finalizers = []string{v1alpha1.Finalizer}
+	sm.Finalizers = []string{v1beta1.Finalizer}
 	require.NoError(t, api.Update(t.Context(), sm))
 	require.NoError(t, api.Delete(t.Context(), sm))
 	before := stored(t, api, "ws-1")
@@ -171,7 +171,7 @@ func TestLend_RefusesAMachineThatIsBeingDeleted(t *testing.T) {
 		out, err := run(t, api, strings.Fields("lend "+args)...)
 		require.ErrorContains(t, err, want, args)
 		require.Empty(t, out, args)
-		var all v1alpha1.ScheduledMachineList
+		var all v1beta1.ScheduledMachineList
 		require.NoError(t, api.List(t.Context(), &all))
 		require.Len(t, all.Items, 1, args)
 		require.Equal(t, before.ResourceVersion, all.Items[0].ResourceVersion, args)

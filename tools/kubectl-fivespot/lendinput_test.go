@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 const twoHosts = "name,address\nws-2,ws-2.test\nws-3,ws-3.test\n"
@@ -202,7 +202,7 @@ func TestLend_PrintsTextUnchanged(t *testing.T) {
 	model := like(t, "killIfCommands:", `killIfCommands: ["game\u00a0", "a\u200b\x7f\x9b\eb"] #`)
 	for _, format := range []string{"-o=json", "-o=yaml"} {
 		manifest, notes := dryRun(t, twoHosts, model, format)
-		var list v1alpha1.ScheduledMachineList
+		var list v1beta1.ScheduledMachineList
 		require.NoError(t, yaml.Unmarshal([]byte(manifest), &list), notes)
 		require.Equal(t, []string{"game\u00a0", "a\u200b\x7f\u009b\x1bb"}, list.Items[0].Spec.KillIfCommands)
 	}

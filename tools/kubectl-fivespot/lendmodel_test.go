@@ -6,12 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestLend_WritesTheCurrentAPIVersions(t *testing.T) {
 	for _, flags := range []string{"--programs=comm:idea --cluster-name=child --k0s-version=1.34.1 --ssh-secret=key", "--like=ws-1 --for=1h"} {
-		sm := decode[v1alpha1.ScheduledMachineList](t, withModel(t), strings.Fields("lend ws-2 --address=ws-2.test --dry-run "+flags)...).Items[0]
+		sm := decode[v1beta1.ScheduledMachineList](t, withModel(t), strings.Fields("lend ws-2 --address=ws-2.test --dry-run "+flags)...).Items[0]
 		require.Equal(t, "5spot.finos.org/v1beta1", sm.APIVersion, flags)
 		require.Equal(t, "bootstrap.cluster.x-k8s.io/v1beta2", sm.Spec.BootstrapSpec.APIVersion, flags)
 		require.Equal(t, "infrastructure.cluster.x-k8s.io/v1beta2", sm.Spec.InfrastructureSpec.APIVersion, flags)
@@ -117,11 +117,11 @@ func TestLend_ReportsAMistakeBeforeAMissingCluster(t *testing.T) {
 }
 
 func TestLend_CopiesTheServerSample(t *testing.T) {
-	items := decode[v1alpha1.ScheduledMachineList](t, nil, "lend", "server-2", "--address=server-2.test", "--dry-run=client",
+	items := decode[v1beta1.ScheduledMachineList](t, nil, "lend", "server-2", "--address=server-2.test", "--dry-run=client",
 		"--like=../../deploy/samples/scheduledmachine-server.yaml").Items
 	require.Len(t, items, 1)
 	require.Empty(t, items[0].Spec.KillIfCommands)
-	require.Equal(t, v1alpha1.HostPriorityNormal, items[0].Spec.HostPriority)
+	require.Equal(t, v1beta1.HostPriorityNormal, items[0].Spec.HostPriority)
 	require.Equal(t, "0%", items[0].Spec.MemoryReserve)
 }
 

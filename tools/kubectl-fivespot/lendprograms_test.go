@@ -8,13 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func lentPrograms(t *testing.T, flags ...string) (entries []string, notes string) {
 	t.Helper()
 	manifest, notes := lendOffline(t, flags...)
-	var list v1alpha1.ScheduledMachineList
+	var list v1beta1.ScheduledMachineList
 	require.NoError(t, yaml.Unmarshal([]byte(manifest), &list))
 	require.Len(t, list.Items, 1, notes)
 	return list.Items[0].Spec.KillIfCommands, notes

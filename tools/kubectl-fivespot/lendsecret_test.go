@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 type secretData = map[string][]byte
@@ -98,7 +98,7 @@ func TestLend_NeverAdvisesDeletingASecret(t *testing.T) {
 				require.Regexp(t, "another Secret.*ssh-secret.*"+newKeyGuide, err.Error())
 				require.NotRegexp(t, "(?i)\\bdelet|"+tt.omit, err.Error())
 			}
-			var machines v1alpha1.ScheduledMachineList
+			var machines v1beta1.ScheduledMachineList
 			require.NoError(t, tt.api.List(t.Context(), &machines))
 			require.Empty(t, machines.Items)
 			require.Equal(t, before, secrets(t, tt.api))

@@ -18,7 +18,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 	"5spot.finos.org/node-reclaim/test/framework/testenv"
@@ -51,23 +51,23 @@ func TestManual_ShowsTheRealOutput(t *testing.T) {
 	healthy := i.shows(t, "check")
 
 	lent := i.shows(t, "lend ws-1 --address root@ws-1.example.org --programs my-editor --for 1h --ssh-key "+keyFile(t))
-	i.await(t, func(s v1alpha1.ScheduledMachineStatus) bool { return s.Phase == v1alpha1.PhaseActive })
+	i.await(t, func(s v1beta1.ScheduledMachineStatus) bool { return s.Phase == v1beta1.PhaseActive })
 	i.annotate(t, fmt.Sprintf(`%s={"state":"armed","configHash":%q}`, reclaim.AnnotationAgentState, reclaim.ConfigFor([]string{"my-editor"}).Hash()))
-	i.await(t, func(s v1alpha1.ScheduledMachineStatus) bool {
-		return meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ConditionAgentReady) && meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ConditionReady)
+	i.await(t, func(s v1beta1.ScheduledMachineStatus) bool {
+		return meta.IsStatusConditionTrue(s.Conditions, v1beta1.ConditionAgentReady) && meta.IsStatusConditionTrue(s.Conditions, v1beta1.ConditionReady)
 	})
 	active := i.getMachines(t)
 
 	i.annotate(t, reclaim.AnnotationRequested+"=true", reclaim.AnnotationReason+"="+reclaim.ProcessMatch("my-editor"))
-	i.await(t, func(s v1alpha1.ScheduledMachineStatus) bool {
-		return s.Phase == v1alpha1.PhaseDisabled && s.Reclaim.ReturnsAt != nil
+	i.await(t, func(s v1beta1.ScheduledMachineStatus) bool {
+		return s.Phase == v1beta1.PhaseDisabled && s.Reclaim.ReturnsAt != nil
 	})
 	timeline, status := i.shows(t, "timeline ws-1"), i.shows(t, "status")
 	inventory := i.shows(t, "lend --like ws-1 --for 1h --dry-run=server --from "+file(t, "name,address\nws-2,ws-2.example.org\nws-3,ws-3.example.org\n"))
 
 	shell := gitOps{&i.server, t.TempDir(), filepath.Dir(i.Management.Kubectl()) + ":" + os.Getenv("PATH")}
 	shell.sh(t, firstCommands(t, "start/tutorial.md", "6. Continue, or clean up"))
-	i.await(t, func(s v1alpha1.ScheduledMachineStatus) bool { return s.NextActivation != nil })
+	i.await(t, func(s v1beta1.ScheduledMachineStatus) bool { return s.NextActivation != nil })
 
 	problems := func() string {
 		return regexp.MustCompile(`(?m)^ok .*\n( .*\n)*`).ReplaceAllString(i.shows(t, "check --probe-hosts=false"), "")
@@ -104,7 +104,7 @@ func (i *installation) getMachines(t *testing.T) string {
 	return out
 }
 
-func (i *installation) await(t *testing.T, reached func(v1alpha1.ScheduledMachineStatus) bool) {
+func (i *installation) await(t *testing.T, reached func(v1beta1.ScheduledMachineStatus) bool) {
 	t.Helper()
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		status := i.stored(t, "team-a").Status

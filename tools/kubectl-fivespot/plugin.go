@@ -22,7 +22,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/internal/help"
 	"5spot.finos.org/node-reclaim/internal/version"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
@@ -117,7 +117,7 @@ func connect(from clientcmd.ClientConfig) (client.Client, error) {
 		return nil, err
 	}
 	scheme := runtime.NewScheme()
-	if err := errors.Join(v1alpha1.AddToScheme(scheme), clientgoscheme.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(v1beta1.AddToScheme(scheme), clientgoscheme.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
 	// Flux removes the fields of every manager whose name begins with kubectl, as the default does.
@@ -142,8 +142,8 @@ func (p *plugin) machines(role string) (machines, error) {
 	return machines{Client: c, namespace: namespace, role: role}, err
 }
 
-func (m machines) get(ctx context.Context, namespace, name string) (*v1alpha1.ScheduledMachine, error) {
-	sm := &v1alpha1.ScheduledMachine{}
+func (m machines) get(ctx context.Context, namespace, name string) (*v1beta1.ScheduledMachine, error) {
+	sm := &v1beta1.ScheduledMachine{}
 	err := m.Get(ctx, client.ObjectKey{Namespace: namespace, Name: machineName(name)}, sm)
 	if apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("there is no ScheduledMachine %s in namespace %s", name, namespace)
@@ -152,12 +152,12 @@ func (m machines) get(ctx context.Context, namespace, name string) (*v1alpha1.Sc
 }
 
 // list reads the ScheduledMachines of the namespace. It is an error if a selector matches none.
-func (m machines) list(ctx context.Context, selector string) ([]v1alpha1.ScheduledMachine, error) {
+func (m machines) list(ctx context.Context, selector string) ([]v1beta1.ScheduledMachine, error) {
 	matching, err := labels.Parse(selector)
 	if err != nil {
 		return nil, fmt.Errorf("selector %q: %w", selector, err)
 	}
-	var found v1alpha1.ScheduledMachineList
+	var found v1beta1.ScheduledMachineList
 	err = m.List(ctx, &found, client.InNamespace(m.namespace), client.MatchingLabelsSelector{Selector: matching})
 	switch {
 	case err != nil:

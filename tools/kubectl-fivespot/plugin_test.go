@@ -23,7 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // noon is a Thursday, in the zone of the user.
@@ -33,11 +33,11 @@ var noon = time.Date(2026, 12, 17, 12, 0, 0, 0, time.FixedZone("CET", 3600))
 func hours(n float64) time.Time { return noon.Add(time.Duration(n * float64(time.Hour))) }
 
 // machine returns a ScheduledMachine of namespace team-a that is lent from 19:00 to 7:00 in Zurich.
-func machine(name string, changes ...func(*v1alpha1.ScheduledMachine)) *v1alpha1.ScheduledMachine {
-	sm := &v1alpha1.ScheduledMachine{}
+func machine(name string, changes ...func(*v1beta1.ScheduledMachine)) *v1beta1.ScheduledMachine {
+	sm := &v1beta1.ScheduledMachine{}
 	sm.Namespace, sm.Name, sm.Labels = "team-a", name, map[string]string{"floor": "1"}
-	sm.Spec.Schedule = v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"19-6"}, Timezone: "Europe/Zurich"}
-	sm.Status.Phase, sm.Status.Message = v1alpha1.PhaseInactive, "Out of schedule"
+	sm.Spec.Schedule = v1beta1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"19-6"}, Timezone: "Europe/Zurich"}
+	sm.Status.Phase, sm.Status.Message = v1beta1.PhaseInactive, "Out of schedule"
 	for _, change := range changes {
 		change(sm)
 	}
@@ -45,28 +45,28 @@ func machine(name string, changes ...func(*v1alpha1.ScheduledMachine)) *v1alpha1
 }
 
 // reclaimed sets the status of a reclaimed machine with afterReclaim: Return and returnAfter: 12h.
-func reclaimed(at time.Time, reason string) func(*v1alpha1.ScheduledMachine) {
-	return func(sm *v1alpha1.ScheduledMachine) {
+func reclaimed(at time.Time, reason string) func(*v1beta1.ScheduledMachine) {
+	return func(sm *v1beta1.ScheduledMachine) {
 		returnsAt := metav1.NewTime(at.Add(12 * time.Hour))
-		sm.Status.Phase = v1alpha1.PhaseDisabled
-		sm.Status.Reclaim = &v1alpha1.ReclaimStatus{
+		sm.Status.Phase = v1beta1.PhaseDisabled
+		sm.Status.Reclaim = &v1beta1.ReclaimStatus{
 			ID: "r-" + sm.Name, Reason: reason, RequestedAt: metav1.NewMicroTime(at), ReturnsAt: &returnsAt,
-			Removal: v1alpha1.Removal{NodeName: sm.Name, ObservedAt: metav1.NewMicroTime(at.Add(10 * time.Millisecond))},
+			Removal: v1beta1.Removal{NodeName: sm.Name, ObservedAt: metav1.NewMicroTime(at.Add(10 * time.Millisecond))},
 		}
 	}
 }
 
 func newAPI(objects ...client.Object) client.WithWatch {
 	scheme := runtime.NewScheme()
-	utilruntime.Must(errors.Join(v1alpha1.AddToScheme(scheme), corev1.AddToScheme(scheme)))
-	return servingBothVersions(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.ScheduledMachine{}).Build())
+	utilruntime.Must(errors.Join(v1beta1.AddToScheme(scheme), corev1.AddToScheme(scheme)))
+	return servingBothVersions(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1beta1.ScheduledMachine{}).Build())
 }
 
 // servingBothVersions converts the unstructured objects of lend, which the fake client does not do.
 func servingBothVersions(api client.WithWatch) client.WithWatch {
 	convert := func(object runtime.Object, request func() error) error {
-		if kind := object.GetObjectKind().GroupVersionKind(); kind.Group == v1alpha1.GroupVersion.Group {
-			object.GetObjectKind().SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind.Kind))
+		if kind := object.GetObjectKind().GroupVersionKind(); kind.Group == v1beta1.GroupVersion.Group {
+			object.GetObjectKind().SetGroupVersionKind(v1beta1.GroupVersion.WithKind(kind.Kind))
 			defer object.GetObjectKind().SetGroupVersionKind(kind)
 		}
 		return request()
@@ -159,7 +159,7 @@ func refusing(err error) client.Client {
 }
 
 func TestCommands_ExplainErrors(t *testing.T) {
-	machines := schema.GroupResource{Group: v1alpha1.GroupVersion.Group, Resource: "scheduledmachines"}
+	machines := schema.GroupResource{Group: v1beta1.GroupVersion.Group, Resource: "scheduledmachines"}
 	for name, tt := range map[string]struct {
 		answer error
 		want   string
@@ -183,8 +183,8 @@ func TestConnect_RequiresKubeconfig(t *testing.T) {
 
 func TestOutput_HasNoTerminalSequences(t *testing.T) {
 	evil := "process-match: \x1b[2J\u009b31m\x7f\nws-9\tis free"
-	api := newAPI(machine("ws-1", reclaimed(noon, evil), func(sm *v1alpha1.ScheduledMachine) {
-		sm.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAgentReady, Reason: v1alpha1.ReasonAlreadyRunning, Message: evil}}
+	api := newAPI(machine("ws-1", reclaimed(noon, evil), func(sm *v1beta1.ScheduledMachine) {
+		sm.Status.Conditions = []metav1.Condition{{Type: v1beta1.ConditionAgentReady, Reason: v1beta1.ReasonAlreadyRunning, Message: evil}}
 	}))
 	for _, command := range []string{"status", "preview", "timeline ws-1"} {
 		for _, format := range []string{"table", "json", "yaml"} {

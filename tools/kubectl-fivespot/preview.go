@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/internal/help"
 )
 
@@ -40,8 +40,8 @@ func (p *plugin) preview(ctx context.Context) error {
 		return p.print(found, m.writeEmpty)
 	}
 	for _, sm := range all {
-		agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
-		if agent != nil && agent.Reason == v1alpha1.ReasonAlreadyRunning {
+		agent := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionAgentReady)
+		if agent != nil && agent.Reason == v1beta1.ReasonAlreadyRunning {
 			// The message names the Node, then the entries.
 			_, entries, _ := strings.Cut(agent.Message, ": ")
 			found = append(found, note{Namespace: sm.Namespace, Name: sm.Name, Message: agent.Message, group: entries})

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/check"
 )
 
@@ -114,11 +114,11 @@ func (p *plugin) writeResults(to io.Writer, results []result) error {
 
 // find reads the selected machines. If some of them cannot be read, it returns the others and an
 // error.
-func (s selection) find(ctx context.Context, m machines) ([]v1alpha1.ScheduledMachine, error) {
+func (s selection) find(ctx context.Context, m machines) ([]v1beta1.ScheduledMachine, error) {
 	if len(s.names) == 0 {
 		return s.filter(ctx, m)
 	}
-	var found []v1alpha1.ScheduledMachine
+	var found []v1beta1.ScheduledMachine
 	var errs []error
 	for _, name := range s.names {
 		sm, err := m.get(ctx, m.namespace, name)
@@ -131,13 +131,13 @@ func (s selection) find(ctx context.Context, m machines) ([]v1alpha1.ScheduledMa
 	return found, errors.Join(errs...)
 }
 
-func (s selection) filter(ctx context.Context, m machines) ([]v1alpha1.ScheduledMachine, error) {
+func (s selection) filter(ctx context.Context, m machines) ([]v1beta1.ScheduledMachine, error) {
 	found, err := m.list(ctx, s.selector)
 	if err != nil || s.program == "" {
 		return found, err
 	}
 	entries := append(reclaim.ConfigFor([]string{s.program}).Entries(), s.program) // a reason has no comm: and no quotes
-	found = slices.DeleteFunc(found, func(sm v1alpha1.ScheduledMachine) bool {
+	found = slices.DeleteFunc(found, func(sm v1beta1.ScheduledMachine) bool {
 		return !sm.Status.Reclaim.Holds() || !slices.Contains(entries, reclaim.MatchedProgram(sm.Status.Reclaim.Reason))
 	})
 	if len(found) == 0 {
@@ -148,7 +148,7 @@ func (s selection) filter(ctx context.Context, m machines) ([]v1alpha1.Scheduled
 
 // returnMachine ends a hold, or else a suspension of the waking. That needs the machine's name:
 // otherwise a script with --all would wake each night the hosts that their owners keep.
-func (p *plugin) returnMachine(ctx context.Context, m machines, sm *v1alpha1.ScheduledMachine, named bool) (result, error) {
+func (p *plugin) returnMachine(ctx context.Context, m machines, sm *v1beta1.ScheduledMachine, named bool) (result, error) {
 	suspension := sm.Status.WakeSuspension()
 	if suspension == "" || sm.Status.Reclaim.Holds() {
 		return p.release(ctx, m, sm)
@@ -158,7 +158,7 @@ func (p *plugin) returnMachine(ctx context.Context, m machines, sm *v1alpha1.Sch
 		done.Message = "unchanged, because Wake-on-LAN is suspended by " + check.WakeSuspensionCause(sm) + "; name the machine to re-enable it"
 		return done, nil
 	}
-	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.ReleaseAnnotation, suspension)
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1beta1.ReleaseAnnotation, suspension)
 	if err := m.Patch(ctx, sm, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return done, m.explain(err)
 	}
@@ -168,7 +168,7 @@ func (p *plugin) returnMachine(ctx context.Context, m machines, sm *v1alpha1.Sch
 
 // release ends the hold that sm shows. The patch requires the object that was read, so a later
 // reclaim is not released.
-func (p *plugin) release(ctx context.Context, m machines, sm *v1alpha1.ScheduledMachine) (result, error) {
+func (p *plugin) release(ctx context.Context, m machines, sm *v1beta1.ScheduledMachine) (result, error) {
 	done := result{Namespace: sm.Namespace, Name: sm.Name}
 	for shown := sm.Status.Reclaim; ; {
 		record := sm.Status.Reclaim
@@ -203,10 +203,10 @@ func (p *plugin) release(ctx context.Context, m machines, sm *v1alpha1.Scheduled
 
 // releasePatch releases a machine, and enables its schedule if the controller disabled it for this
 // reclaim.
-func releasePatch(sm *v1alpha1.ScheduledMachine) ([]byte, error) {
+func releasePatch(sm *v1beta1.ScheduledMachine) ([]byte, error) {
 	patch := map[string]any{"metadata": map[string]any{
 		"resourceVersion": sm.ResourceVersion,
-		"annotations":     map[string]any{v1alpha1.ReleaseAnnotation: sm.Status.Reclaim.ID},
+		"annotations":     map[string]any{v1beta1.ReleaseAnnotation: sm.Status.Reclaim.ID},
 	}}
 	if sm.ScheduleDisabledByReclaim() {
 		patch["spec"] = sm.Spec.EnabledPatch(true)

@@ -12,28 +12,28 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
-func stored(t *testing.T, api client.Client, name string) *v1alpha1.ScheduledMachine {
+func stored(t *testing.T, api client.Client, name string) *v1beta1.ScheduledMachine {
 	t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, api.Get(t.Context(), client.ObjectKey{Namespace: "team-a", Name: name}, sm))
 	return sm
 }
 
 func TestReturn_IgnoresAfterReclaim(t *testing.T) {
 	for name, tt := range map[string]struct {
-		change  func(*v1alpha1.ScheduledMachine)
+		change  func(*v1beta1.ScheduledMachine)
 		enabled *bool
 	}{
-		"Return": {change: func(*v1alpha1.ScheduledMachine) {}},
-		"Hold":   {change: func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.Hold }},
-		"DisableSchedule": {enabled: ptr.To(true), change: func(sm *v1alpha1.ScheduledMachine) {
-			sm.Spec.AfterReclaim, sm.Spec.Schedule.Enabled = v1alpha1.DisableSchedule, ptr.To(false)
+		"Return": {change: func(*v1beta1.ScheduledMachine) {}},
+		"Hold":   {change: func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.Hold }},
+		"DisableSchedule": {enabled: ptr.To(true), change: func(sm *v1beta1.ScheduledMachine) {
+			sm.Spec.AfterReclaim, sm.Spec.Schedule.Enabled = v1beta1.DisableSchedule, ptr.To(false)
 			sm.Status.Reclaim.ScheduleDisabledAt = &metav1.MicroTime{Time: noon}
 		}},
-		"a schedule that a person disabled": {enabled: ptr.To(false), change: func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) }},
+		"a schedule that a person disabled": {enabled: ptr.To(false), change: func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			api := newAPI(machine("ws-1", reclaimed(hours(-1), "process-match: java"), tt.change))
@@ -41,7 +41,7 @@ func TestReturn_IgnoresAfterReclaim(t *testing.T) {
 			require.NoError(t, err)
 			require.Contains(t, out, "returned; joins ")
 			sm := stored(t, api, "ws-1")
-			require.Equal(t, "r-ws-1", sm.Annotations[v1alpha1.ReleaseAnnotation])
+			require.Equal(t, "r-ws-1", sm.Annotations[v1beta1.ReleaseAnnotation])
 			require.Equal(t, tt.enabled, sm.Spec.Schedule.Enabled)
 		})
 	}
@@ -63,7 +63,7 @@ func TestReturn_SelectsMachines(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			api := newAPI(
 				machine("ws-1", reclaimed(noon, "process-match: java")),
-				machine("ws-2", reclaimed(noon, "process-match: java"), func(sm *v1alpha1.ScheduledMachine) { sm.Labels["floor"] = "2" }),
+				machine("ws-2", reclaimed(noon, "process-match: java"), func(sm *v1beta1.ScheduledMachine) { sm.Labels["floor"] = "2" }),
 				machine("ws-3", reclaimed(noon, "I need it")),
 				machine("ws-4"),
 			)
@@ -71,7 +71,7 @@ func TestReturn_SelectsMachines(t *testing.T) {
 			for _, r := range decode[[]result](t, api, append([]string{"return"}, tt.args...)...) {
 				if r.Returned {
 					returned = append(returned, r.Name)
-					require.NotEmpty(t, stored(t, api, r.Name).Annotations[v1alpha1.ReleaseAnnotation])
+					require.NotEmpty(t, stored(t, api, r.Name).Annotations[v1beta1.ReleaseAnnotation])
 				}
 			}
 			require.Equal(t, tt.want, returned)
@@ -80,7 +80,7 @@ func TestReturn_SelectsMachines(t *testing.T) {
 }
 
 func TestReturn_ExplainsUnchangedMachines(t *testing.T) {
-	active := machine("ws-2", func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase, sm.Status.Message = v1alpha1.PhaseActive, "" })
+	active := machine("ws-2", func(sm *v1beta1.ScheduledMachine) { sm.Status.Phase, sm.Status.Message = v1beta1.PhaseActive, "" })
 	out, err := run(t, newAPI(machine("ws-1"), active), "return", "ws-1", "ws-2")
 	require.NoError(t, err)
 	require.Contains(t, out, "ws-1   unchanged, because it is not on hold: Inactive, Out of schedule\n")
@@ -89,7 +89,7 @@ func TestReturn_ExplainsUnchangedMachines(t *testing.T) {
 
 // changedBefore returns a client that changes the machine just before the first patch arrives, like
 // a concurrent writer.
-func changedBefore(t *testing.T, api client.WithWatch, change func(*v1alpha1.ScheduledMachine)) client.Client {
+func changedBefore(t *testing.T, api client.WithWatch, change func(*v1beta1.ScheduledMachine)) client.Client {
 	t.Helper()
 	first := true
 	return aroundPatches(api, func(patch func() error) error {
@@ -105,7 +105,7 @@ func changedBefore(t *testing.T, api client.WithWatch, change func(*v1alpha1.Sch
 
 func TestReturn_KeepsNewerReclaim(t *testing.T) {
 	api := newAPI(machine("ws-1", reclaimed(noon, "process-match: java")))
-	racing := changedBefore(t, api, func(sm *v1alpha1.ScheduledMachine) {
+	racing := changedBefore(t, api, func(sm *v1beta1.ScheduledMachine) {
 		sm.Status.Reclaim.ID, sm.Status.Reclaim.Reason = "newer", "process-match: idea"
 	})
 	out, err := run(t, racing, "return", "ws-1")
@@ -116,11 +116,11 @@ func TestReturn_KeepsNewerReclaim(t *testing.T) {
 
 func TestReturn_RetriesAfterConflict(t *testing.T) {
 	api := newAPI(machine("ws-1", reclaimed(noon, "process-match: java")))
-	racing := changedBefore(t, api, func(sm *v1alpha1.ScheduledMachine) { sm.Status.Message = "a new message" })
+	racing := changedBefore(t, api, func(sm *v1beta1.ScheduledMachine) { sm.Status.Message = "a new message" })
 	out, err := run(t, racing, "return", "ws-1")
 	require.NoError(t, err)
 	require.Contains(t, out, "returned; joins 2026-12-17 19:00")
-	require.Equal(t, "r-ws-1", stored(t, api, "ws-1").Annotations[v1alpha1.ReleaseAnnotation])
+	require.Equal(t, "r-ws-1", stored(t, api, "ws-1").Annotations[v1beta1.ReleaseAnnotation])
 }
 
 func TestReturn_ContinuesAfterError(t *testing.T) {
@@ -142,9 +142,9 @@ func TestReturn_ContinuesAfterError(t *testing.T) {
 }
 
 func TestReturn_ResumesWakingOnlyByName(t *testing.T) {
-	api := newAPI(machine("ws-1", func(sm *v1alpha1.ScheduledMachine) {
+	api := newAPI(machine("ws-1", func(sm *v1beta1.ScheduledMachine) {
 		sm.Status.Conditions = []metav1.Condition{{
-			Type: v1alpha1.ConditionWakeSuspended, Status: metav1.ConditionTrue, Message: "The host is not woken", LastTransitionTime: metav1.NewTime(noon),
+			Type: v1beta1.ConditionWakeSuspended, Status: metav1.ConditionTrue, Message: "The host is not woken", LastTransitionTime: metav1.NewTime(noon),
 		}}
 	}))
 	out, err := run(t, api, "status")
@@ -159,5 +159,5 @@ func TestReturn_ResumesWakingOnlyByName(t *testing.T) {
 	out, err = run(t, api, "return", "ws-1")
 	require.NoError(t, err)
 	require.Contains(t, out, "returned; Wake-on-LAN re-enabled")
-	require.Equal(t, noon.UTC().Format(time.RFC3339), stored(t, api, "ws-1").Annotations[v1alpha1.ReleaseAnnotation])
+	require.Equal(t, noon.UTC().Format(time.RFC3339), stored(t, api, "ws-1").Annotations[v1beta1.ReleaseAnnotation])
 }

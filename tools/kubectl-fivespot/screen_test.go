@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func requireFits(t *testing.T, out string, lines int) {
@@ -23,9 +23,9 @@ func TestCommands_FitScreenWith200Machines(t *testing.T) {
 		var fleet []client.Object
 		for i := range 200 {
 			sm := machine(fmt.Sprint(prefix, i), reclaimed(noon, "process-match: java"))
-			sm.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAgentReady, Reason: v1alpha1.ReasonAlreadyRunning, Message: "java runs"}}
+			sm.Status.Conditions = []metav1.Condition{{Type: v1beta1.ConditionAgentReady, Reason: v1beta1.ReasonAlreadyRunning, Message: "java runs"}}
 			if i >= 180 {
-				sm.Status = v1alpha1.ScheduledMachineStatus{Phase: v1alpha1.PhaseError, Message: "no such zone"}
+				sm.Status = v1beta1.ScheduledMachineStatus{Phase: v1beta1.PhaseError, Message: "no such zone"}
 			}
 			fleet = append(fleet, sm)
 		}

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 )
@@ -64,10 +64,10 @@ func TestCommands_OnAPIServer(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, out, "returned; joins now")
 	sm := s.stored(t, "team-a")
-	require.Equal(t, "r-1", sm.Annotations[v1alpha1.ReleaseAnnotation])
+	require.Equal(t, "r-1", sm.Annotations[v1beta1.ReleaseAnnotation])
 	require.True(t, sm.Spec.IsEnabled())
 	require.True(t, slices.ContainsFunc(sm.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Manager == "5spot" && strings.Contains(entry.FieldsV1.String(), v1alpha1.ReleaseAnnotation)
+		return entry.Manager == "5spot" && strings.Contains(entry.FieldsV1.String(), v1beta1.ReleaseAnnotation)
 	}), "Flux removes what a manager named kubectl-fivespot has written")
 
 	for _, denied := range []struct {
@@ -83,7 +83,7 @@ func TestCommands_OnAPIServer(t *testing.T) {
 		require.ErrorContains(t, err, denied.advice)
 		require.Empty(t, out)
 	}
-	require.NotContains(t, s.stored(t, "team-b").Annotations, v1alpha1.ReleaseAnnotation)
+	require.NotContains(t, s.stored(t, "team-b").Annotations, v1beta1.ReleaseAnnotation)
 }
 
 func start(t *testing.T) (*server, *controlplane.ControlPlane) {
@@ -91,7 +91,7 @@ func start(t *testing.T) (*server, *controlplane.ControlPlane) {
 	cp := controlplane.ForTest(t, controlplane.Options{CAPI: true, CRDs: []string{stubk0smotron.CRDDirectory()}})
 	scheme := runtime.NewScheme()
 	require.NoError(t, clientgoscheme.AddToScheme(scheme))
-	require.NoError(t, v1alpha1.AddToScheme(scheme))
+	require.NoError(t, v1beta1.AddToScheme(scheme))
 	admin, err := client.New(cp.Config, client.Options{Scheme: scheme})
 	require.NoError(t, err)
 	content, err := cp.KubeconfigOf("owner")
@@ -118,22 +118,22 @@ func (s *server) reclaimed(t *testing.T, namespace string) {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(controlplane.Root(), "deploy", "samples", "scheduledmachine.yaml"))
 	require.NoError(t, err)
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, yaml.Unmarshal(content, sm))
 	disabled, now := false, metav1.NowMicro()
 	sm.Namespace, sm.Name = namespace, "ws-1"
-	sm.Spec.AfterReclaim, sm.Spec.ReturnAfter = v1alpha1.DisableSchedule, ""
-	sm.Spec.Schedule = v1alpha1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC", Enabled: &disabled}
+	sm.Spec.AfterReclaim, sm.Spec.ReturnAfter = v1beta1.DisableSchedule, ""
+	sm.Spec.Schedule = v1beta1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC", Enabled: &disabled}
 	require.NoError(t, s.admin.Create(t.Context(), sm))
-	sm.Status.Reclaim = &v1alpha1.ReclaimStatus{
-		ID: "r-1", Reason: "process-match: java", RequestedAt: now, ScheduleDisabledAt: &now, Removal: v1alpha1.Removal{ObservedAt: now},
+	sm.Status.Reclaim = &v1beta1.ReclaimStatus{
+		ID: "r-1", Reason: "process-match: java", RequestedAt: now, ScheduleDisabledAt: &now, Removal: v1beta1.Removal{ObservedAt: now},
 	}
 	require.NoError(t, s.admin.Status().Update(t.Context(), sm))
 }
 
-func (s *server) stored(t *testing.T, namespace string) *v1alpha1.ScheduledMachine {
+func (s *server) stored(t *testing.T, namespace string) *v1beta1.ScheduledMachine {
 	t.Helper()
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, s.admin.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "ws-1"}, sm))
 	return sm
 }

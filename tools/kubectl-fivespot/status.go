@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/internal/help"
@@ -23,8 +23,8 @@ import (
 
 // statusResult is what `status` shows.
 type statusResult struct {
-	Phases map[v1alpha1.Phase]int `json:"phases"`
-	Left   []removedMachine       `json:"left"`
+	Phases map[v1beta1.Phase]int `json:"phases"`
+	Left   []removedMachine      `json:"left"`
 	// Errors are the machines that need a person.
 	Errors []note `json:"errors"`
 	// NotWoken are the machines with the condition WakeSuspended.
@@ -78,7 +78,7 @@ func (p *plugin) status(ctx context.Context) error {
 		}
 		rows := [][]string{{"NAMESPACE", "NAME", "CLUSTER", "PHASE", "MESSAGE"}}
 		for _, sm := range all {
-			rows = append(rows, []string{sm.Namespace, sm.Name, sm.Spec.ClusterName, string(cmp.Or(sm.Status.Phase, v1alpha1.PhasePending)), sm.Status.Message})
+			rows = append(rows, []string{sm.Namespace, sm.Name, sm.Spec.ClusterName, string(cmp.Or(sm.Status.Phase, v1beta1.PhasePending)), sm.Status.Message})
 		}
 		fmt.Fprintln(to)
 		return table(to, rows)
@@ -87,17 +87,17 @@ func (p *plugin) status(ctx context.Context) error {
 
 // newStatusResult counts the machines by phase. It collects those that were removed without drain
 // today, or earlier and are still out.
-func newStatusResult(machines []v1alpha1.ScheduledMachine, now time.Time) statusResult {
-	found := statusResult{Phases: map[v1alpha1.Phase]int{}, Left: []removedMachine{}, Errors: []note{}}
+func newStatusResult(machines []v1beta1.ScheduledMachine, now time.Time) statusResult {
+	found := statusResult{Phases: map[v1beta1.Phase]int{}, Left: []removedMachine{}, Errors: []note{}}
 	year, month, day := now.Date()
 	midnight := time.Date(year, month, day, 0, 0, 0, 0, now.Location())
 	for i := range machines {
 		sm := &machines[i]
-		found.Phases[cmp.Or(sm.Status.Phase, v1alpha1.PhasePending)]++
+		found.Phases[cmp.Or(sm.Status.Phase, v1beta1.PhasePending)]++
 		if problem := status.NeedsPerson(&sm.Status, now); problem != nil {
 			found.Errors = append(found.Errors, note{sm.Namespace, sm.Name, problem.Message, problem.Reason})
 		}
-		if c := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionWakeSuspended); c != nil {
+		if c := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionWakeSuspended); c != nil {
 			found.NotWoken = append(found.NotWoken, note{sm.Namespace, sm.Name, c.Message, "refused because of " + check.WakeSuspensionCause(sm)})
 		}
 		last := lastRemoval(&sm.Status)
@@ -150,10 +150,10 @@ func (f statusResult) writeLeft(to io.Writer, s screen) error {
 
 // returns returns when a removed machine may join again, if that is known, and a text for the
 // table.
-func returns(sm *v1alpha1.ScheduledMachine, now time.Time) (*time.Time, string) {
+func returns(sm *v1beta1.ScheduledMachine, now time.Time) (*time.Time, string) {
 	record := sm.Status.Reclaim
 	switch {
-	case sm.Status.Phase == v1alpha1.PhaseActive || !record.Holds() && sm.Status.NodeRef != nil:
+	case sm.Status.Phase == v1beta1.PhaseActive || !record.Holds() && sm.Status.NodeRef != nil:
 		return nil, "is back"
 	case !record.Holds():
 		return joins(sm, now, now)
@@ -165,7 +165,7 @@ func returns(sm *v1alpha1.ScheduledMachine, now time.Time) (*time.Time, string) 
 
 // joins returns the first time, not before from, at which the spec allows the machine to join, and
 // a text for the table.
-func joins(sm *v1alpha1.ScheduledMachine, from, now time.Time) (*time.Time, string) {
+func joins(sm *v1beta1.ScheduledMachine, from, now time.Time) (*time.Time, string) {
 	spec := &sm.Spec
 	if spec.KillSwitch {
 		return nil, "when spec.killSwitch is false"
@@ -194,7 +194,7 @@ func joins(sm *v1alpha1.ScheduledMachine, from, now time.Time) (*time.Time, stri
 }
 
 // firstActiveByStatus stands in for a referenced schedule, which owners may not read.
-func firstActiveByStatus(status *v1alpha1.ScheduledMachineStatus, from, now time.Time) (time.Time, bool) {
+func firstActiveByStatus(status *v1beta1.ScheduledMachineStatus, from, now time.Time) (time.Time, bool) {
 	if status.InSchedule && (!from.After(now) || status.NextCleanup != nil && status.NextCleanup.After(from)) {
 		return from, true
 	}

@@ -7,18 +7,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestStatus_ShowsPhasesAndRemovedMachines(t *testing.T) {
-	released := func(sm *v1alpha1.ScheduledMachine) {
-		sm.Status.Phase, sm.Status.Reclaim.ReleasedAt = v1alpha1.PhaseInactive, &metav1.MicroTime{Time: noon}
+	released := func(sm *v1beta1.ScheduledMachine) {
+		sm.Status.Phase, sm.Status.Reclaim.ReleasedAt = v1beta1.PhaseInactive, &metav1.MicroTime{Time: noon}
 	}
 	api := newAPI(
-		machine("new", func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase = "" }),
+		machine("new", func(sm *v1beta1.ScheduledMachine) { sm.Status.Phase = "" }),
 		machine("ws-1"),
 		machine("ws-2", reclaimed(hours(-2), "process-match: java")),
-		machine("ws-3", reclaimed(hours(-3), "I need it"), func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.Hold }),
+		machine("ws-3", reclaimed(hours(-3), "I need it"), func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.Hold }),
 		machine("ws-4", reclaimed(hours(-30), "process-match: yesterday and back"), released),
 		machine("ws-5", reclaimed(hours(-4), "process-match: idea"), released),
 	)
@@ -36,24 +36,24 @@ team-a      ws-2   2026-12-17 10:00   process-match: java   2026-12-17 22:00
 `, out)
 
 	found := decode[statusResult](t, api, "status")
-	require.Equal(t, map[v1alpha1.Phase]int{"Pending": 1, "Inactive": 3, "Disabled": 2}, found.Phases)
+	require.Equal(t, map[v1beta1.Phase]int{"Pending": 1, "Inactive": 3, "Disabled": 2}, found.Phases)
 	require.Equal(t, "ws-2", found.Left[2].Name)
 	require.True(t, found.Left[2].ReturnsAt.Equal(hours(10)))
 	require.Nil(t, found.Left[1].ReturnsAt)
 }
 
 func TestStatus_ListsMachinesThatNeedAPerson(t *testing.T) {
-	has := func(kind, reason, message string) func(*v1alpha1.ScheduledMachine) {
-		return func(sm *v1alpha1.ScheduledMachine) {
+	has := func(kind, reason, message string) func(*v1beta1.ScheduledMachine) {
+		return func(sm *v1beta1.ScheduledMachine) {
 			sm.Status.Conditions = []metav1.Condition{{
 				Type: kind, Status: metav1.ConditionTrue, Reason: reason, Message: message, LastTransitionTime: metav1.NewTime(hours(-1)),
 			}}
 		}
 	}
 	api := newAPI(
-		machine("ws-1", has(v1alpha1.ConditionReclaimWaiting, v1alpha1.ReasonReclaimWaiting, "its owner still waits")),
-		machine("ws-2", has(v1alpha1.ConditionAwaitingProgress, v1alpha1.ReasonInfrastructureStuck, "a finalizer stays")),
-		machine("ws-3", has(v1alpha1.ConditionShuttingDown, v1alpha1.ReasonHostAway, "the host is off")),
+		machine("ws-1", has(v1beta1.ConditionReclaimWaiting, v1beta1.ReasonReclaimWaiting, "its owner still waits")),
+		machine("ws-2", has(v1beta1.ConditionAwaitingProgress, v1beta1.ReasonInfrastructureStuck, "a finalizer stays")),
+		machine("ws-3", has(v1beta1.ConditionShuttingDown, v1beta1.ReasonHostAway, "the host is off")),
 	)
 	require.Equal(t, []note{
 		{Namespace: "team-a", Name: "ws-1", Message: "its owner still waits"}, {Namespace: "team-a", Name: "ws-2", Message: "a finalizer stays"},
@@ -72,41 +72,41 @@ func TestStatus_CoversAllNamespaces(t *testing.T) {
 }
 
 func TestReturns_ExplainsWait(t *testing.T) {
-	nights := v1alpha1.Schedule{APIVersion: "spotschedules.5spot.finos.org/v1alpha1", Kind: "TimeBasedSpotSchedule", Name: "nights"}
-	for want, change := range map[string]func(*v1alpha1.ScheduledMachine){
-		"is back":                                      func(sm *v1alpha1.ScheduledMachine) { sm.Status.Phase = v1alpha1.PhaseActive },
-		"with kubectl fivespot return":                 func(sm *v1alpha1.ScheduledMachine) { sm.Spec.AfterReclaim = v1alpha1.DisableSchedule },
-		"when spec.killSwitch is false":                func(sm *v1alpha1.ScheduledMachine) { sm.Spec.KillSwitch = true },
-		"when spec.schedule.enabled is true":           func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
-		"when spec.schedule is corrected":              func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Timezone = "Mars" },
-		"never: its schedule does not open again":      func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule = v1alpha1.Schedule{} },
-		"when spec.enabled is true":                    func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Enabled = ptr.To(false) },
-		"from 2026-12-17 22:00, when nights is active": func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule = nights },
-		"2026-12-17 23:00": func(sm *v1alpha1.ScheduledMachine) {
+	nights := v1beta1.Schedule{APIVersion: "spotschedules.5spot.finos.org/v1alpha1", Kind: "TimeBasedSpotSchedule", Name: "nights"}
+	for want, change := range map[string]func(*v1beta1.ScheduledMachine){
+		"is back":                                      func(sm *v1beta1.ScheduledMachine) { sm.Status.Phase = v1beta1.PhaseActive },
+		"with kubectl fivespot return":                 func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.DisableSchedule },
+		"when spec.killSwitch is false":                func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillSwitch = true },
+		"when spec.schedule.enabled is true":           func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
+		"when spec.schedule is corrected":              func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Timezone = "Mars" },
+		"never: its schedule does not open again":      func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule = v1beta1.Schedule{} },
+		"when spec.enabled is true":                    func(sm *v1beta1.ScheduledMachine) { sm.Spec.Enabled = ptr.To(false) },
+		"from 2026-12-17 22:00, when nights is active": func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule = nights },
+		"2026-12-17 23:00": func(sm *v1beta1.ScheduledMachine) {
 			sm.Spec.Schedule, sm.Status.NextActivation = nights, &metav1.Time{Time: hours(11)}
 		},
-		"now": func(sm *v1alpha1.ScheduledMachine) {
+		"now": func(sm *v1beta1.ScheduledMachine) {
 			sm.Status.Reclaim.ReturnsAt.Time, sm.Spec.Schedule.HoursOfDay = hours(-1), []string{"0-23"}
 		},
-		"2026-12-18 19:00": func(sm *v1alpha1.ScheduledMachine) { sm.Status.Reclaim.ReturnsAt.Time = hours(20) },
+		"2026-12-18 19:00": func(sm *v1beta1.ScheduledMachine) { sm.Status.Reclaim.ReturnsAt.Time = hours(20) },
 	} {
 		_, got := returns(machine("ws-1", reclaimed(hours(-2), ""), change), noon)
 		require.Equal(t, want, got)
 	}
-	_, leavingAgain := returns(machine("ws-1", reclaimed(hours(-2), ""), func(sm *v1alpha1.ScheduledMachine) {
+	_, leavingAgain := returns(machine("ws-1", reclaimed(hours(-2), ""), func(sm *v1beta1.ScheduledMachine) {
 		sm.Status.Reclaim.ReleasedAt = &metav1.MicroTime{Time: hours(-1)}
-		sm.Status.Phase, sm.Status.NodeRef = v1alpha1.PhaseShuttingDown, &v1alpha1.NodeReference{Name: "ws-1"}
+		sm.Status.Phase, sm.Status.NodeRef = v1beta1.PhaseShuttingDown, &v1beta1.NodeReference{Name: "ws-1"}
 	}), noon)
 	require.Equal(t, "is back", leavingAgain)
 }
 
 func TestPreview_ShowsMatchingMachines(t *testing.T) {
-	agent := func(reason, message string) func(*v1alpha1.ScheduledMachine) {
-		return func(sm *v1alpha1.ScheduledMachine) {
-			sm.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAgentReady, Status: metav1.ConditionTrue, Reason: reason, Message: message}}
+	agent := func(reason, message string) func(*v1beta1.ScheduledMachine) {
+		return func(sm *v1beta1.ScheduledMachine) {
+			sm.Status.Conditions = []metav1.Condition{{Type: v1beta1.ConditionAgentReady, Status: metav1.ConditionTrue, Reason: reason, Message: message}}
 		}
 	}
-	api := newAPI(machine("ws-1", agent(v1alpha1.ReasonArmed, "armed")), machine("ws-2", agent(v1alpha1.ReasonAlreadyRunning, "java runs")), machine("ws-3"))
+	api := newAPI(machine("ws-1", agent(v1beta1.ReasonArmed, "armed")), machine("ws-2", agent(v1beta1.ReasonAlreadyRunning, "java runs")), machine("ws-3"))
 	out, err := run(t, api, "preview")
 	require.NoError(t, err)
 	require.Equal(t, "NAMESPACE   NAME   MESSAGE\nteam-a      ws-2   java runs\n", out)

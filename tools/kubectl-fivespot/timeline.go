@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/internal/help"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/timeline"
 )
@@ -19,7 +19,7 @@ const requestDelayLimit = 2 * time.Second
 
 // removal is a removal without drain and its reason.
 type removal struct {
-	*v1alpha1.Removal
+	*v1beta1.Removal
 	reason string
 	// requested is when the Node requested the removal, or the controller observed the kill switch.
 	requested time.Time
@@ -41,7 +41,7 @@ func (r *removal) lacksTimes() bool {
 }
 
 // lastRemoval returns the last removal without drain, or nil.
-func lastRemoval(status *v1alpha1.ScheduledMachineStatus) *removal {
+func lastRemoval(status *v1beta1.ScheduledMachineStatus) *removal {
 	reclaim, termination := status.Reclaim, status.Termination
 	switch {
 	case reclaim != nil && (termination == nil || !reclaim.ObservedAt.Before(&termination.ObservedAt)):

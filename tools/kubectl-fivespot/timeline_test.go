@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestTimeline_ShowsStepsSinceTheRequest(t *testing.T) {
-	done := func(sm *v1alpha1.ScheduledMachine) {
+	done := func(sm *v1beta1.ScheduledMachine) {
 		sm.Status.Reclaim.NodeDeletedAt = &metav1.MicroTime{Time: noon.Add(50 * time.Millisecond)}
 		sm.Status.Reclaim.MachineGoneAt = &metav1.MicroTime{Time: noon.Add(4 * time.Second)}
 	}
@@ -39,7 +39,7 @@ func TestTimeline_ExplainsStepsWithoutATime(t *testing.T) {
 		node, machine *metav1.MicroTime
 		explained     bool
 	}{{at, at, false}, {nil, at, true}, {at, nil, true}} {
-		out, err := run(t, newAPI(machine("ws-1", reclaimed(noon, "java"), func(sm *v1alpha1.ScheduledMachine) {
+		out, err := run(t, newAPI(machine("ws-1", reclaimed(noon, "java"), func(sm *v1beta1.ScheduledMachine) {
 			r := sm.Status.Reclaim
 			r.NodeUID, r.NodeDeletedAt, r.MachineDeletedAt, r.MachineGoneAt = "n-1", tt.node, tt.machine, at
 		})), "timeline", "ws-1")
@@ -50,19 +50,19 @@ func TestTimeline_ExplainsStepsWithoutATime(t *testing.T) {
 
 func TestLastRemoval_IsTheLaterOne(t *testing.T) {
 	at := func(n float64) metav1.MicroTime { return metav1.NewMicroTime(hours(n)) }
-	reclaim := &v1alpha1.ReclaimStatus{Reason: "java", RequestedAt: at(0), Removal: v1alpha1.Removal{ObservedAt: at(0)}}
-	for want, termination := range map[string]*v1alpha1.Removal{
+	reclaim := &v1beta1.ReclaimStatus{Reason: "java", RequestedAt: at(0), Removal: v1beta1.Removal{ObservedAt: at(0)}}
+	for want, termination := range map[string]*v1beta1.Removal{
 		"java": {ObservedAt: at(-1)}, "spec.killSwitch": {ObservedAt: at(1)},
 	} {
-		require.Equal(t, want, lastRemoval(&v1alpha1.ScheduledMachineStatus{Reclaim: reclaim, Termination: termination}).reason)
+		require.Equal(t, want, lastRemoval(&v1beta1.ScheduledMachineStatus{Reclaim: reclaim, Termination: termination}).reason)
 	}
-	require.Equal(t, "spec.killSwitch", lastRemoval(&v1alpha1.ScheduledMachineStatus{Termination: &v1alpha1.Removal{}}).reason)
-	require.Equal(t, "java", lastRemoval(&v1alpha1.ScheduledMachineStatus{Reclaim: reclaim}).reason)
+	require.Equal(t, "spec.killSwitch", lastRemoval(&v1beta1.ScheduledMachineStatus{Termination: &v1beta1.Removal{}}).reason)
+	require.Equal(t, "java", lastRemoval(&v1beta1.ScheduledMachineStatus{Reclaim: reclaim}).reason)
 }
 
 func TestTimeline_IgnoresWrongClockOfWorkstation(t *testing.T) {
 	for _, offset := range []float64{-6, -0.01, 6} {
-		api := newAPI(machine("ws-1", reclaimed(noon, "java"), func(sm *v1alpha1.ScheduledMachine) { sm.Status.Reclaim.RequestedAt.Time = hours(offset) }))
+		api := newAPI(machine("ws-1", reclaimed(noon, "java"), func(sm *v1beta1.ScheduledMachine) { sm.Status.Reclaim.RequestedAt.Time = hours(offset) }))
 		out, err := run(t, api, "timeline", "ws-1")
 		require.NoError(t, err)
 		require.Regexp(t, `(?s)left on 2026-12-17 12:00.*observed +0 ms`, out)

@@ -18,7 +18,7 @@ metadata:
     machine.cluster.x-k8s.io/exclude-node-draining: "true"
     machine.cluster.x-k8s.io/exclude-wait-for-node-volume-detach: "true"
   ownerReferences:
-  - apiVersion: 5spot.finos.org/v1alpha1
+  - apiVersion: 5spot.finos.org/v1beta1
     kind: ScheduledMachine
     name: ws-1
     uid: 3f0c9a52-6d0e-4a55-9f43-5a3c2f1f7d11

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
@@ -25,7 +25,7 @@ func (f fleet) burst() report.Section {
 		before, conflictsBefore := f.requests()
 		ours = append(ours, f.removeAll(fmt.Sprint("reclaims-", round), machines, f.annotate))
 		for _, l := range machines {
-			f.awaitPhase(l, v1alpha1.PhaseDisabled) // after its events and final status
+			f.awaitPhase(l, v1beta1.PhaseDisabled) // after its events and final status
 		}
 		after, conflictsAfter := f.requests()
 		if conflicts += conflictsAfter - conflictsBefore; round == 0 {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 	"5spot.finos.org/node-reclaim/test/framework/idle"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
@@ -53,7 +53,7 @@ type desk struct {
 
 // awaitLent waits until the workstation has joined and has all pods, and its agent is armed.
 func (d desk) awaitLent() {
-	d.awaitPhase(d.key, v1alpha1.PhaseActive)
+	d.awaitPhase(d.key, v1beta1.PhaseActive)
 	d.await("the pods of the workstation", func() bool { return len(d.podsOn(d.key)) == podsPerNode })
 	d.OK(d.host.Await(d.Ctx, "armed"))
 }
@@ -67,8 +67,8 @@ func (d desk) startProgram() time.Duration {
 	took := awaitGone(began)[0]
 	d.OK(program.Process.Kill())
 	_ = program.Wait() // it was killed
-	sm := d.awaitPhase(d.key, v1alpha1.PhaseDisabled)
-	d.OK(d.env.Admin.Patch(d.Ctx, sm, merge(`{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.ReleaseAnnotation, sm.Status.Reclaim.ID)))
+	sm := d.awaitPhase(d.key, v1beta1.PhaseDisabled)
+	d.OK(d.env.Admin.Patch(d.Ctx, sm, merge(`{"metadata":{"annotations":{%q:%q}}}`, v1beta1.ReleaseAnnotation, sm.Status.Reclaim.ID)))
 	return took
 }
 

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
@@ -52,7 +52,7 @@ func named(namespace, prefix string, n int) (all []lent) {
 
 func nodeOf(l lent) *corev1.Node { return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: l.Name}} }
 
-func scheduledMachineOf(l lent) *v1alpha1.ScheduledMachine {
+func scheduledMachineOf(l lent) *v1beta1.ScheduledMachine {
 	sm := testenv.ScheduledMachine(l.Name, l.Name+".invalid", "java")
 	sm.Namespace, sm.Spec.ClusterName = l.Namespace, childName
 	return sm
@@ -95,7 +95,7 @@ func (f fleet) addCluster(namespace string, kubeconfig []byte) string {
 // uses watches, because polling each machine would load the API server more than creating them.
 func (f fleet) lend(machines []lent) {
 	awaitMachines := f.follow(f.env.Admin, machineList(), len(machines), added)
-	awaitActive := f.follow(f.env.Admin, &v1alpha1.ScheduledMachineList{}, len(machines), active)
+	awaitActive := f.follow(f.env.Admin, &v1beta1.ScheduledMachineList{}, len(machines), active)
 	f.OK(each(writers, machines, func(l lent) error {
 		return errors.Join(f.register(l), f.reportAgent(l, ""), f.env.Admin.Create(f.Ctx, scheduledMachineOf(l)))
 	}))

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
@@ -21,7 +21,7 @@ func (f fleet) fullNode() report.Section {
 	var ours, bare []time.Duration
 	for _, l := range machines {
 		ours = append(ours, f.removeOne(l))
-		f.awaitPhase(l, v1alpha1.PhaseDisabled) // so that the next removal is the only one
+		f.awaitPhase(l, v1beta1.PhaseDisabled) // so that the next removal is the only one
 		bare = append(bare, f.removeBare(f.bareDeletes))
 	}
 	return report.Section{
@@ -80,7 +80,7 @@ func (f fleet) fullNodes() report.Section {
 	for round := range slices.Chunk(machines, n) {
 		ours = append(ours, f.removeAtOnce(round, f.annotate))
 		for _, l := range round {
-			f.awaitPhase(l, v1alpha1.PhaseDisabled) // so that the peer is alone
+			f.awaitPhase(l, v1beta1.PhaseDisabled) // so that the peer is alone
 		}
 		peers := named("", "bare-full-node", n)
 		f.OK(each(writers, peers, f.register))

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 	"5spot.finos.org/node-reclaim/test/framework/process"
@@ -31,8 +31,8 @@ func (f fleet) startInformers() int {
 // runInformers caches the kinds that the controller watches, without any event handler. It prints a
 // dot when the caches are filled.
 func runInformers(b report.Bench, management string, children []string) {
-	b.OK(v1alpha1.AddToScheme(scheme.Scheme))
-	inform(b, management, &v1alpha1.ScheduledMachine{}, capi.EmptyMachine(), capi.EmptyCluster(), &corev1.Secret{})
+	b.OK(v1beta1.AddToScheme(scheme.Scheme))
+	inform(b, management, &v1beta1.ScheduledMachine{}, capi.EmptyMachine(), capi.EmptyCluster(), &corev1.Secret{})
 	for _, child := range children {
 		inform(b, child, &corev1.Node{}, &corev1.Namespace{}, &corev1.ConfigMap{})
 	}

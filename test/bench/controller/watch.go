@@ -16,7 +16,7 @@ import (
 	toolswatch "k8s.io/client-go/tools/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/bench/report"
 )
 
@@ -63,7 +63,7 @@ func deleted(e watch.Event) bool {
 }
 
 func active(e watch.Event) bool {
-	return e.Object.(*v1alpha1.ScheduledMachine).Status.Phase == v1alpha1.PhaseActive
+	return e.Object.(*v1beta1.ScheduledMachine).Status.Phase == v1beta1.PhaseActive
 }
 
 // followNode is follow for the deletion of one Node.
@@ -78,8 +78,8 @@ func (b bench) await(what string, holds func() bool) {
 	}
 }
 
-func (b bench) awaitPhase(l lent, phase v1alpha1.Phase) *v1alpha1.ScheduledMachine {
-	sm := &v1alpha1.ScheduledMachine{}
+func (b bench) awaitPhase(l lent, phase v1beta1.Phase) *v1beta1.ScheduledMachine {
+	sm := &v1beta1.ScheduledMachine{}
 	b.await(fmt.Sprintf("phase %s of %s", phase, l.Name), func() bool {
 		b.OK(b.env.Admin.Get(b.Ctx, l, sm))
 		return sm.Status.Phase == phase

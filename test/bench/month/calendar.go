@@ -3,7 +3,7 @@ package main
 import (
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Machines are lent on weekday nights and at weekends.
@@ -32,9 +32,9 @@ func (*month) ClosedFor(at time.Time) time.Duration {
 }
 
 // schedule returns the Schedule that open describes.
-func schedule() v1alpha1.Schedule {
-	return v1alpha1.Schedule{
-		Windows: []v1alpha1.Window{
+func schedule() v1beta1.Schedule {
+	return v1beta1.Schedule{
+		Windows: []v1beta1.Window{
 			{DaysOfWeek: []string{"mon-fri"}, HoursOfDay: []string{"19-6"}},
 			{DaysOfWeek: []string{"sat,sun"}, HoursOfDay: []string{"0-23"}},
 		},

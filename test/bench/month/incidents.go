@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -98,7 +98,7 @@ func sleepFor(d time.Duration, meanwhile func(*sim.Host)) func(*testing.T, *sim.
 }
 
 func addBadEntries(h *sim.Host) {
-	h.Edit(func(sm *v1alpha1.ScheduledMachine) {
+	h.Edit(func(sm *v1beta1.ScheduledMachine) {
 		sm.Spec.KillIfCommands = append(sm.Spec.KillIfCommands, "kubelet")
 		for i := range 200 {
 			sm.Spec.KillIfCommands = append(sm.Spec.KillIfCommands, fmt.Sprint("tool-", i))
@@ -110,7 +110,7 @@ func leaveConfigMap(t *testing.T, w *sim.World, h *sim.Host) {
 	require.NoError(t, w.Child.Create(t.Context(), &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(h.Name),
-			Labels: map[string]string{reclaim.LabelProjectedBy: "lost", v1alpha1.ScheduledMachineLabel: h.Name},
+			Labels: map[string]string{reclaim.LabelProjectedBy: "lost", v1beta1.ScheduledMachineLabel: h.Name},
 		},
 		Data: map[string]string{reclaim.ConfigKey: `match_commands = ["other"]`},
 	}))
@@ -134,7 +134,7 @@ func restoreChild(_ *testing.T, w *sim.World, _ []*sim.Host) {
 func restoreManagement(_ *testing.T, w *sim.World, hosts []*sim.Host) {
 	lend := func(hours string) {
 		for _, h := range hosts {
-			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{hours} })
+			h.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{hours} })
 		}
 	}
 	lend("22-18")

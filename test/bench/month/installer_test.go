@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/repair"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
 	"5spot.finos.org/node-reclaim/test/sim"
@@ -19,7 +19,7 @@ func TestMonth_NoPodsOnceTheInstallerIsDeleted(t *testing.T) {
 	if testing.Short() {
 		o.days = 3
 	}
-	m := &month{options: o, owners: map[*sim.Host]*owner{}, report: report{Out: map[string]int{}, Unused: map[v1alpha1.Phase]time.Duration{}}}
+	m := &month{options: o, owners: map[*sim.Host]*owner{}, report: report{Out: map[string]int{}, Unused: map[v1beta1.Phase]time.Duration{}}}
 	o.Observer = m
 	sim.Run(t, o.Options, func(t *testing.T, w *sim.World) {
 		m.w = w

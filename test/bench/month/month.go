@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -30,7 +30,7 @@ type options struct {
 	name           string
 	machines, days int
 	// AfterReclaim and ReturnAfter are those of every ScheduledMachine; empty is the default.
-	AfterReclaim v1alpha1.AfterReclaim
+	AfterReclaim v1beta1.AfterReclaim
 	ReturnAfter  string
 	// Administrator is how often every schedule is enabled again, from Monday at nine on. 0 is
 	// never.
@@ -69,7 +69,7 @@ func simulateSeeds(t *testing.T, o options, seeds int) []report {
 
 // simulate runs a month. A rule that is violated fails the test.
 func simulate(t *testing.T, o options) report {
-	m := &month{options: o, owners: map[*sim.Host]*owner{}, report: report{Out: map[string]int{}, Unused: map[v1alpha1.Phase]time.Duration{}}}
+	m := &month{options: o, owners: map[*sim.Host]*owner{}, report: report{Out: map[string]int{}, Unused: map[v1beta1.Phase]time.Duration{}}}
 	o.Start, o.Observer = sim.Monday().Truncate(24*time.Hour), m
 	var result report
 	sim.Run(t, o.Options, func(t *testing.T, w *sim.World) {
@@ -99,7 +99,7 @@ func simulate(t *testing.T, o options) report {
 
 func (m *month) populate() {
 	for i := range m.machines {
-		h := m.w.Add(fmt.Sprintf("ws-%02d", i+1), func(sm *v1alpha1.ScheduledMachine) {
+		h := m.w.Add(fmt.Sprintf("ws-%02d", i+1), func(sm *v1beta1.ScheduledMachine) {
 			sm.Spec.Schedule, sm.Spec.ReturnAfter = schedule(), m.ReturnAfter
 			sm.Spec.AfterReclaim = cmp.Or(m.AfterReclaim, sm.Spec.AfterReclaim)
 			sm.Spec.LendWhileLocked = m.whileLocked
@@ -126,7 +126,7 @@ func (m *month) populate() {
 func (m *month) enableAll() {
 	m.w.At(time.Now().Add(m.Administrator), m.enableAll)
 	for _, h := range m.hosts {
-		h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(true) })
+		h.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(true) })
 	}
 }
 
@@ -149,7 +149,7 @@ func (m *month) turn() {
 }
 
 // mayWake reports whether a host that is off may get packets before the next call of resumeWaking.
-func (m *month) mayWake(sm *v1alpha1.ScheduledMachine) bool {
+func (m *month) mayWake(sm *v1beta1.ScheduledMachine) bool {
 	record := sm.Status.Wake
 	later := record != nil && record.NextAt != nil && time.Until(record.NextAt.Time) > time.Hour+attentive
 	return m.wake && sm.Status.InSchedule && !sm.Status.Reclaim.Holds() && !later
@@ -175,9 +175,9 @@ func (m *month) Still(h *sim.Host) bool {
 	switch remote := h.RemoteMachine(); {
 	case !h.On():
 		return !m.mayWake(h.SM())
-	case h.Phase() == v1alpha1.PhasePending:
+	case h.Phase() == v1beta1.PhasePending:
 		// The host refuses until the program is closed. The controller has to have seen that once.
-		return h.Runs(sim.Program) && !h.Tolerates(sim.Program) && remote != nil && remote.GetAnnotations()[v1alpha1.JoinAttemptAnnotation] != ""
+		return h.Runs(sim.Program) && !h.Tolerates(sim.Program) && remote != nil && remote.GetAnnotations()[v1beta1.JoinAttemptAnnotation] != ""
 	}
-	return slices.Contains([]v1alpha1.Phase{v1alpha1.PhaseActive, v1alpha1.PhaseInactive, v1alpha1.PhaseDisabled}, h.Phase())
+	return slices.Contains([]v1beta1.Phase{v1beta1.PhaseActive, v1beta1.PhaseInactive, v1beta1.PhaseDisabled}, h.Phase())
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	benchreport "5spot.finos.org/node-reclaim/test/bench/report"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -74,8 +74,8 @@ func compareHolds(t *testing.T, machines int) holdResult {
 	}
 	result.ByDefault = addRow(options{name: "default"})
 	addRow(options{name: "`returnAfter: 4h`", ReturnAfter: "4h"})
-	result.Disabled = addRow(options{name: "`afterReclaim: DisableSchedule`", AfterReclaim: v1alpha1.DisableSchedule})
-	addRow(options{name: "the same, and an administrator enables every schedule on Monday mornings", AfterReclaim: v1alpha1.DisableSchedule, Administrator: 7 * 24 * time.Hour})
+	result.Disabled = addRow(options{name: "`afterReclaim: DisableSchedule`", AfterReclaim: v1beta1.DisableSchedule})
+	addRow(options{name: "the same, and an administrator enables every schedule on Monday mornings", AfterReclaim: v1beta1.DisableSchedule, Administrator: 7 * 24 * time.Hour})
 	return result
 }
 
@@ -140,7 +140,7 @@ func rush(t *testing.T, machines int) rushResult {
 	r := rushResult{Machines: machines}
 	sim.Run(t, sim.Options{}, func(_ *testing.T, w *sim.World) {
 		first := w.Add("first")
-		r.Alone = w.Await("one machine is Active", time.Minute, func() bool { return first.Phase() == v1alpha1.PhaseActive })
+		r.Alone = w.Await("one machine is Active", time.Minute, func() bool { return first.Phase() == v1beta1.PhaseActive })
 		r.Budget = r.Alone * time.Duration(machines) / 5
 		r.All = awaitLent(w, addHosts(w, machines), r.Budget)
 	})

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -29,7 +29,7 @@ type report struct {
 	Jobs, Done int
 	Waited     time.Duration
 	// Unused is the part of Night in which machines were not lent, by phase.
-	Unused          map[v1alpha1.Phase]time.Duration
+	Unused          map[v1beta1.Phase]time.Duration
 	Machines, Days  int
 	Joins, Reclaims int
 	// Out counts the machines that do not come back without an administrator, by cause.

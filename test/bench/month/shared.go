@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/spotschedule"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -39,7 +39,7 @@ func webhookDown() incident {
 	var stop func()
 	strike := func(_ *testing.T, w *sim.World, hosts []*sim.Host) {
 		for _, h := range hosts {
-			h.Edit(func(sm *v1alpha1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"20-18"} })
+			h.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"20-18"} })
 		}
 		stop = w.Intercept(func(r sim.Request) sim.Answer {
 			if r.String() == "create K0sWorkerConfig" {
@@ -116,8 +116,8 @@ func deletedSchedule() incident {
 		}
 		schedule := create("19")
 		for _, h := range hosts {
-			h.Edit(func(sm *v1alpha1.ScheduledMachine) {
-				sm.Spec.Schedule = v1alpha1.Schedule{APIVersion: version, Kind: kind, Name: "fleet"}
+			h.Edit(func(sm *v1beta1.ScheduledMachine) {
+				sm.Spec.Schedule = v1beta1.Schedule{APIVersion: version, Kind: kind, Name: "fleet"}
 			})
 		}
 		w.Pass(time.Minute)

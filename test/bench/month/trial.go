@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -80,13 +80,13 @@ func apply(t *testing.T, w *sim.World, s step, hosts ...*sim.Host) {
 func addHosts(w *sim.World, count int) []*sim.Host {
 	hosts := make([]*sim.Host, count)
 	for n := range hosts {
-		hosts[n] = w.Add(fmt.Sprintf("ws-%02d", n+1), func(sm *v1alpha1.ScheduledMachine) { sm.Spec.ReturnAfter = "30m" })
+		hosts[n] = w.Add(fmt.Sprintf("ws-%02d", n+1), func(sm *v1beta1.ScheduledMachine) { sm.Spec.ReturnAfter = "30m" })
 	}
 	return hosts
 }
 
 func lent(h *sim.Host) bool {
-	return h.Phase() == v1alpha1.PhaseActive && h.Armed() && h.Schedulable() && h.Containers() > 0
+	return h.Phase() == v1beta1.PhaseActive && h.Armed() && h.Schedulable() && h.Containers() > 0
 }
 
 // awaitLent returns how long it takes until every host was lent.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/spotschedule"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
@@ -33,8 +33,8 @@ type job struct {
 	since time.Time
 }
 
-func sharedSchedule() v1alpha1.Schedule {
-	return v1alpha1.Schedule{APIVersion: spotschedule.Group + "/v1alpha1", Kind: "TimeBasedSpotSchedule", Name: "desks"}
+func sharedSchedule() v1beta1.Schedule {
+	return v1beta1.Schedule{APIVersion: spotschedule.Group + "/v1alpha1", Kind: "TimeBasedSpotSchedule", Name: "desks"}
 }
 
 // planWork has jobs arrive on Tuesdays and Thursdays.

@@ -11,7 +11,7 @@ import (
 	fielderrors "k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // patch merges a patch into an object and returns the object as stored.
@@ -70,8 +70,8 @@ func merge(into, patch map[string]any) {
 
 // patchable saves converting the spec for a patch of the status.
 func patchable(object client.Object, status bool) client.Object {
-	if sm, ok := object.(*v1alpha1.ScheduledMachine); ok && status {
-		return &v1alpha1.ScheduledMachine{ObjectMeta: sm.ObjectMeta, Status: sm.Status}
+	if sm, ok := object.(*v1beta1.ScheduledMachine); ok && status {
+		return &v1beta1.ScheduledMachine{ObjectMeta: sm.ObjectMeta, Status: sm.Status}
 	}
 	return object
 }

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // written imitates controller-runtime's read-your-writes consistency for ScheduledMachines.
@@ -24,7 +24,7 @@ type written struct {
 // record returns a client whose patches Get waits for.
 func (w *written) record(c client.WithWatch) client.WithWatch {
 	note := func(object client.Object, err error) error {
-		if _, ok := object.(*v1alpha1.ScheduledMachine); ok && err == nil {
+		if _, ok := object.(*v1beta1.ScheduledMachine); ok && err == nil {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			w.versions[client.ObjectKeyFromObject(object)] = object.GetResourceVersion()

@@ -1,4 +1,4 @@
-# How crd-ref-docs reads api/v1alpha1 for docs/reference/api.md.
+# How crd-ref-docs reads api/v1beta1 for docs/reference/api.md.
 processor:
   ignoreTypes: ["List$"]
   ignoreFields: ["TypeMeta$"]

@@ -1,5 +1,5 @@
 {{- define "gvList" -}}
-<!-- Generated from api/v1alpha1 by `make generate`; edit the types instead. -->
+<!-- Generated from api/v1beta1 by `make generate`; edit the types instead. -->
 # API reference
 
 This page describes the [spec](#scheduledmachinespec) and the [status](#scheduledmachinestatus) of a

@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/internal/version"
 )
 
@@ -62,7 +62,7 @@ func (c *Checker) addMachines(ctx context.Context, files map[string]any) error {
 	all, err := c.listOfCAPI(ctx, "Machine")
 	states := map[string]any{}
 	for _, m := range all {
-		if m.GetLabels()[v1alpha1.ScheduledMachineLabel] != "" {
+		if m.GetLabels()[v1beta1.ScheduledMachineLabel] != "" {
 			states[m.GetNamespace()+"/"+m.GetName()] = m.Object["status"]
 		}
 	}

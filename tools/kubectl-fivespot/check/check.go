@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 const (
@@ -38,7 +38,7 @@ type Checker struct {
 	Probe func(ctx context.Context, address string) bool
 	Now   time.Time
 
-	machines    []v1alpha1.ScheduledMachine
+	machines    []v1beta1.ScheduledMachine
 	controllers []appsv1.Deployment
 	// capiMachines are the Machines of Cluster API, and capiMachinesErr is the error of listing them.
 	capiMachines    []unstructured.Unstructured
@@ -55,7 +55,7 @@ func (c *Checker) Run(ctx context.Context) Report {
 	}
 	// Machines are listed first, or one that is lent during the check would seem to be an orphan.
 	c.capiMachines, c.capiMachinesErr = c.listOfCAPI(ctx, "Machine")
-	var list v1alpha1.ScheduledMachineList
+	var list v1beta1.ScheduledMachineList
 	err = c.Client.List(ctx, &list, client.InNamespace(c.Namespace))
 	c.machines = list.Items
 	report.add("kubernetes", found...)

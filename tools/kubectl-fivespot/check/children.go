@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
@@ -33,7 +33,7 @@ const (
 type child struct {
 	namespace, name string
 	// reference is spec.kubeconfigSecretRef, or zero.
-	reference v1alpha1.SecretKeyReference
+	reference v1beta1.SecretKeyReference
 }
 
 func (c *Checker) listOfCAPI(ctx context.Context, kind string) ([]unstructured.Unstructured, error) {
@@ -44,7 +44,7 @@ func (c *Checker) listOfCAPI(ctx context.Context, kind string) ([]unstructured.U
 }
 
 func childOf(sm *machine) child {
-	return child{sm.Namespace, sm.Spec.ClusterName, *cmp.Or(sm.Spec.KubeconfigSecretRef, &v1alpha1.SecretKeyReference{})}
+	return child{sm.Namespace, sm.Spec.ClusterName, *cmp.Or(sm.Spec.KubeconfigSecretRef, &v1beta1.SecretKeyReference{})}
 }
 
 // nextWithoutSecret returns the next step if the kubeconfig is missing. Cluster API creates only the

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // schedulerDelay is how long a pod may wait for a new Node. The scheduler retries within ten seconds.
@@ -55,14 +55,14 @@ func runsOrStarts(pod *corev1.Pod, now time.Time) bool {
 func allHaveJustJoined(machines []*machine, now time.Time) bool {
 	lent := slices.DeleteFunc(slices.Clone(machines), func(sm *machine) bool { return sm.Status.NodeRef == nil })
 	return len(lent) > 0 && !slices.ContainsFunc(lent, func(sm *machine) bool {
-		agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
+		agent := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionAgentReady)
 		return agent == nil || now.Sub(agent.LastTransitionTime.Time) > schedulerDelay
 	})
 }
 
 // allRepel reports whether there are machines, and each has a taint that keeps a pod away.
 func allRepel(machines []*machine, pod *corev1.Pod) bool {
-	repels := func(t v1alpha1.NodeTaint) bool {
+	repels := func(t v1beta1.NodeTaint) bool {
 		taint := &corev1.Taint{Key: t.Key, Value: t.Value, Effect: t.Effect}
 		return t.Effect != corev1.TaintEffectPreferNoSchedule &&
 			!slices.ContainsFunc(pod.Spec.Tolerations, func(of corev1.Toleration) bool { return of.ToleratesTaint(klog.Background(), taint, true) })

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // missingInstaller returns what it means for the machines of a cluster that the agent's DaemonSet does
@@ -13,7 +13,7 @@ import (
 func missingInstaller(machines []*machine) []Finding {
 	needAgent := slices.DeleteFunc(slices.Clone(machines), func(sm *machine) bool {
 		required, _ := sm.AgentCheck()
-		return required == v1alpha1.AgentCheckOff
+		return required == v1beta1.AgentCheckOff
 	})
 	switch {
 	case slices.ContainsFunc(needAgent, awaitsAgent):
@@ -28,8 +28,8 @@ func missingInstaller(machines []*machine) []Finding {
 // for the lack of an agent.
 func awaitsAgent(sm *machine) bool {
 	if sm.Status.NodeRef == nil {
-		return sm.Status.Replacement != nil && sm.Status.Replacement.Reason == v1alpha1.ReasonAgentNotArmed
+		return sm.Status.Replacement != nil && sm.Status.Replacement.Reason == v1beta1.ReasonAgentNotArmed
 	}
-	agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
-	return agent == nil || agent.Reason == v1alpha1.ReasonInstalling
+	agent := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionAgentReady)
+	return agent == nil || agent.Reason == v1beta1.ReasonInstalling
 }

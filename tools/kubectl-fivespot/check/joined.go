@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -35,7 +35,7 @@ func (c *Checker) joinedHosts(ctx context.Context) func(*machine) []Finding {
 }
 
 func (c *Checker) joined(ctx context.Context, sm *machine, m *unstructured.Unstructured) []Finding {
-	hash, knowsIsolation := m.GetAnnotations()[v1alpha1.JoinSpecAnnotation]
+	hash, knowsIsolation := m.GetAnnotations()[v1beta1.JoinSpecAnnotation]
 	if hash == k0smotron.JoinSpec(sm) {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (c *Checker) lacking(ctx context.Context, sm *machine, m *unstructured.Unst
 		field   string
 		applies bool
 	}{
-		{"spec.hostIsolation", !sm.Spec.Isolation().HidesFiles() || slices.Contains([]string{want["isolation"], string(v1alpha1.HostIsolationFull)}, got["isolation"])},
+		{"spec.hostIsolation", !sm.Spec.Isolation().HidesFiles() || slices.Contains([]string{want["isolation"], string(v1beta1.HostIsolationFull)}, got["isolation"])},
 		{"spec.hostNetworking", want["mac"] == "" || got["mac"] != ""},
 		{"spec.hostPriority", slices.Contains([]string{"", got["priority"]}, want["priority"])},
 		{"spec.memoryReserve", slices.Contains([]string{"", got["reserve"]}, want["reserve"])},

@@ -11,13 +11,13 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
 // K0sVersions returns warnings about machines that would not install their cluster's minor version of
 // k0s. It needs only c.Client.
-func (c *Checker) K0sVersions(ctx context.Context, machines []v1alpha1.ScheduledMachine) (report Report) {
+func (c *Checker) K0sVersions(ctx context.Context, machines []v1beta1.ScheduledMachine) (report Report) {
 	var found []Finding
 	versions := map[client.ObjectKey]string{}
 	for i := range machines {
@@ -73,7 +73,7 @@ func downloadedVersion(sm *machine) (release string, downloads bool) {
 	if sm.Spec.BootstrapSpec.Kind != "K0sWorkerConfig" || json.Unmarshal(sm.Spec.BootstrapSpec.Spec.Raw, &spec) != nil {
 		return "", false
 	}
-	release = cmp.Or(spec.Version, cmp.Or(sm.Spec.MachineTemplate, &v1alpha1.MachineTemplate{}).Version)
+	release = cmp.Or(spec.Version, cmp.Or(sm.Spec.MachineTemplate, &v1beta1.MachineTemplate{}).Version)
 	return lend.K0sVersion(release), !spec.PreInstalledK0s && (spec.DownloadURL == "" || spec.DownloadURL == "https://get.k0s.sh")
 }
 

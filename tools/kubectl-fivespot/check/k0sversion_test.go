@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 )
 
@@ -34,7 +34,7 @@ func TestK0sVersion(t *testing.T) {
 		sm := &machine{}
 		sm.Spec.BootstrapSpec.Kind, sm.Spec.BootstrapSpec.Spec.Raw = "K0sWorkerConfig", []byte(tt.spec)
 		if tt.ofMachine != "" {
-			sm.Spec.MachineTemplate = &v1alpha1.MachineTemplate{Version: tt.ofMachine}
+			sm.Spec.MachineTemplate = &v1beta1.MachineTemplate{Version: tt.ofMachine}
 		}
 		found := k0sVersion(sm, tt.ofCluster)
 		if tt.want == "" {

@@ -13,14 +13,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/status"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 )
 
-type machine = v1alpha1.ScheduledMachine
+type machine = v1beta1.ScheduledMachine
 
 func (c *Checker) fleet(ctx context.Context, report *Report) {
 	every := func(check func(*machine) []Finding) []Finding {
@@ -39,7 +39,7 @@ func (c *Checker) fleet(ctx context.Context, report *Report) {
 }
 
 func (c *Checker) templates(sm *machine) (found []Finding) {
-	for _, template := range []v1alpha1.ObjectTemplate{sm.Spec.BootstrapSpec, sm.Spec.InfrastructureSpec} {
+	for _, template := range []v1beta1.ObjectTemplate{sm.Spec.BootstrapSpec, sm.Spec.InfrastructureSpec} {
 		kind := schema.FromAPIVersionAndKind(template.APIVersion, template.Kind)
 		served, err := capi.Serves(c.Client.RESTMapper(), kind)
 		if err != nil {
@@ -49,9 +49,9 @@ func (c *Checker) templates(sm *machine) (found []Finding) {
 			found = append(found, failure(template.Kind+" "+template.APIVersion+" is not served", "kubectl api-resources --api-group="+kind.Group)...)
 		}
 	}
-	switch valid := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionTemplatesValid); {
+	switch valid := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionTemplatesValid); {
 	case valid == nil || valid.Status == metav1.ConditionTrue:
-	case valid.Reason == v1alpha1.ReasonUnknownFields:
+	case valid.Reason == v1beta1.ReasonUnknownFields:
 		found = append(found, warning("a template has unknown fields, which the provider drops", explained(valid.Type))...)
 	default:
 		found = append(found, failure("the next Machine cannot be created", explained(valid.Type))...)
@@ -126,15 +126,15 @@ func sudo(sm *machine) []Finding {
 // host only warns, because workstations are often off.
 func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 	const next = "switch the host on, or correct its address or the firewall"
-	valid := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionTemplatesValid)
+	valid := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionTemplatesValid)
 	switch address, _ := sshOf(sm); {
 	case sm.Status.WakeSuspension() != "":
 		return nil // the check "waking" has the cause
-	case meta.IsStatusConditionTrue(sm.Status.Conditions, v1alpha1.ConditionHostAway):
+	case meta.IsStatusConditionTrue(sm.Status.Conditions, v1beta1.ConditionHostAway):
 		return warning("the SSH port is unreachable from the controller", next)
 	case address == "" || c.Probe == nil:
 		return nil
-	case valid != nil && valid.Status == metav1.ConditionFalse && valid.Reason != v1alpha1.ReasonUnknownFields:
+	case valid != nil && valid.Status == metav1.ConditionFalse && valid.Reason != v1beta1.ReasonUnknownFields:
 		return nil // the check "templates" has the cause, which may be a mistyped port
 	case !c.Probe(ctx, address):
 		return warning("the SSH port is unreachable from this computer", next)
@@ -143,7 +143,7 @@ func (c *Checker) host(ctx context.Context, sm *machine) []Finding {
 }
 
 // WakeSuspensionCause returns what has caused the condition WakeSuspended, or "" without that condition.
-func WakeSuspensionCause(sm *v1alpha1.ScheduledMachine) string {
+func WakeSuspensionCause(sm *v1beta1.ScheduledMachine) string {
 	causes := map[k0smotron.JoinRefusalReason]string{k0smotron.KeptByOwner: reclaim.KeepPath, k0smotron.UnknownCause: "an unknown cause"}
 	return causes[status.SuspendedBy(&sm.Status)]
 }
@@ -152,7 +152,7 @@ func waking(sm *machine) []Finding {
 	switch cause := status.SuspendedBy(&sm.Status); {
 	case cause == k0smotron.UnknownCause:
 		return warning("Wake-on-LAN is suspended: the join has failed for an unknown cause, which may be the owner's opt-out",
-			explained(v1alpha1.ConditionWakeSuspended))
+			explained(v1beta1.ConditionWakeSuspended))
 	case cause == k0smotron.KeptByOwner:
 		return warning("Wake-on-LAN is suspended: the host refused to join because "+reclaim.KeepPath+" exists",
 			"when its owner has deleted that file: kubectl fivespot return NAME"+inNamespace)

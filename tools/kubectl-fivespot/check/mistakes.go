@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
@@ -19,8 +19,8 @@ func mistakes(sm *machine) (found []Finding) {
 		}
 	}
 	if record, valid := hostprobe.RecordFor(sm, hostprobe.AddressOf(sm)); !valid {
-		found = append(found, failure("the annotation host-key is not valid, so the machine does not join", explained(v1alpha1.ReasonHostKeyMismatch))...)
-	} else if record.String() == "" && sm.Annotations[v1alpha1.HostKeyAnnotation] != "" {
+		found = append(found, failure("the annotation host-key is not valid, so the machine does not join", explained(v1beta1.ReasonHostKeyMismatch))...)
+	} else if record.String() == "" && sm.Annotations[v1beta1.HostKeyAnnotation] != "" {
 		found = append(found, warning("the annotation host-key is for another address, so the next join trusts any host",
 			"that join replaces the annotation; if a manifest in Git has it, correct it there")...)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func workerWith(args string) string {
@@ -76,7 +76,7 @@ func TestMistakes_NamesBadEntriesAndHostKeys(t *testing.T) {
 		{"idea", "ws-2:22" + key, "for another address"},
 	} {
 		sm := fromYAML[machine](t, "spec: {infrastructureSpec: {kind: RemoteMachine, spec: {address: ws-1}}}")
-		sm.Spec.KillIfCommands, sm.Annotations = []string{tt.entry}, map[string]string{v1alpha1.HostKeyAnnotation: tt.key}
+		sm.Spec.KillIfCommands, sm.Annotations = []string{tt.entry}, map[string]string{v1beta1.HostKeyAnnotation: tt.key}
 		found := mistakes(&sm)
 		require.Equal(t, tt.want == "", len(found) == 0, tt)
 		require.Contains(t, fmt.Sprint(found), tt.want)

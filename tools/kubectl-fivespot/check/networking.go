@@ -7,7 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -30,7 +30,7 @@ func networking(sm *machine) []Finding {
 func orDedicated(machines ...*machine) string {
 	for _, sm := range machines {
 		changed := *sm
-		changed.Spec.HostNetworking = v1alpha1.HostNetworkingDedicated
+		changed.Spec.HostNetworking = v1beta1.HostNetworkingDedicated
 		if k0smotron.ValidateNetworking(&changed) != nil {
 			return ""
 		}
@@ -73,7 +73,7 @@ func (c *Checker) sharedAddresses(child cluster, nodes map[string]node, machines
 			if users[address] > 1 {
 				shared := failure("several Nodes of "+child.title()+" have the address "+address.String()+
 					"; see docs/guides/dedicated-ip.md#two-nodes-share-an-address",
-					child.command("kubectl get nodes -o wide -L "+v1alpha1.MACAddressLabel))
+					child.command("kubectl get nodes -o wide -L "+v1beta1.MACAddressLabel))
 				found = append(found, about(shared, c.name(sm.Namespace, sm.Name))...)
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // orphans warns about the Machines that 5-Spot has created and whose ScheduledMachine is gone. The
@@ -22,7 +22,7 @@ func (c *Checker) orphans() (found []Finding) {
 	}
 	for _, m := range c.capiMachines {
 		// A user's copy of a Machine can have the label too, but has another name.
-		createdBy5Spot := m.GetLabels()[v1alpha1.ScheduledMachineLabel] == m.GetName()
+		createdBy5Spot := m.GetLabels()[v1beta1.ScheduledMachineLabel] == m.GetName()
 		if createdBy5Spot && m.GetDeletionTimestamp() == nil && !scheduled[client.ObjectKeyFromObject(&m)] {
 			found = append(found, about(warning("the Machine has no ScheduledMachine, so its host follows no schedule and is given back after an hour",
 				"if a restore or a move is under way, let it finish; otherwise lend the host again with the same name, cluster and address, "+
@@ -36,6 +36,6 @@ func (c *Checker) orphans() (found []Finding) {
 // servesScheduledMachines reports whether ScheduledMachines may exist, in any API version. The CRD of
 // FINOS' Rust implementation can lack the version that the plugin reads.
 func (c *Checker) servesScheduledMachines() bool {
-	_, err := c.Client.RESTMapper().RESTMapping(v1alpha1.GroupVersion.WithKind("ScheduledMachine").GroupKind())
+	_, err := c.Client.RESTMapper().RESTMapping(v1beta1.GroupVersion.WithKind("ScheduledMachine").GroupKind())
 	return !meta.IsNoMatchError(err)
 }

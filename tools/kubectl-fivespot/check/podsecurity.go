@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/kubernetes"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/protection"
 )
 
@@ -38,7 +38,7 @@ func podSecurity(ctx context.Context, api kubernetes.Interface, machines []*mach
 
 // PodSecurity returns a warning about the child cluster of a machine, or "" if that enforces Pod
 // Security. It needs only c.Client.
-func (c *Checker) PodSecurity(ctx context.Context, sm *v1alpha1.ScheduledMachine, timeout time.Duration) string {
+func (c *Checker) PodSecurity(ctx context.Context, sm *v1beta1.ScheduledMachine, timeout time.Duration) string {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	of := childOf(sm)

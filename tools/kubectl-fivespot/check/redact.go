@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 const (
@@ -29,10 +29,10 @@ func (r *redactor) machine(original *machine) *machine {
 	if sm.Spec.MachineTemplate != nil {
 		sm.Spec.MachineTemplate.Annotations = nil
 	}
-	for _, template := range []*v1alpha1.ObjectTemplate{&sm.Spec.BootstrapSpec, &sm.Spec.InfrastructureSpec} {
+	for _, template := range []*v1beta1.ObjectTemplate{&sm.Spec.BootstrapSpec, &sm.Spec.InfrastructureSpec} {
 		var spec any
 		_ = json.Unmarshal(template.Spec.Raw, &spec) // an invalid spec is left out
-		*template = v1alpha1.ObjectTemplate{APIVersion: template.APIVersion, Kind: template.Kind}
+		*template = v1beta1.ObjectTemplate{APIVersion: template.APIVersion, Kind: template.Kind}
 		template.Spec.Raw, _ = json.Marshal(r.value("", spec))
 	}
 	return sm

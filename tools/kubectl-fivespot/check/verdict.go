@@ -8,14 +8,14 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/status"
 )
 
 // The checks "machines" and "agents". Only status.NeedsPerson makes one of them an error.
 
 // Machine returns the result of these two checks for one machine. It needs no cluster.
-func Machine(sm *v1alpha1.ScheduledMachine, now time.Time) (report Report) {
+func Machine(sm *v1beta1.ScheduledMachine, now time.Time) (report Report) {
 	c := &Checker{Now: now}
 	report.add("machines", c.progress(sm)...)
 	report.add("agents", c.agent(sm)...)
@@ -46,12 +46,12 @@ func printable(text string) string {
 }
 
 func state(sm *machine) []Finding {
-	ready := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionReady)
+	ready := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionReady)
 	switch {
 	case ready == nil || sm.Status.ObservedGeneration < sm.Generation:
 		return warning("the controller has not handled the spec yet", "check again; if this persists, read the controller's log")
-	case meta.IsStatusConditionFalse(sm.Status.Conditions, v1alpha1.ConditionSpotScheduleResolved):
-		return warning("the shared schedule cannot be resolved", explained(v1alpha1.ConditionSpotScheduleResolved))
+	case meta.IsStatusConditionFalse(sm.Status.Conditions, v1beta1.ConditionSpotScheduleResolved):
+		return warning("the shared schedule cannot be resolved", explained(v1beta1.ConditionSpotScheduleResolved))
 	case ready.Status != metav1.ConditionTrue:
 		return warning("not ready: "+ready.Reason, explained(ready.Reason))
 	}
@@ -59,7 +59,7 @@ func state(sm *machine) []Finding {
 }
 
 func agentState(sm *machine) []Finding {
-	agent := meta.FindStatusCondition(sm.Status.Conditions, v1alpha1.ConditionAgentReady)
+	agent := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionAgentReady)
 	required, _ := sm.AgentCheck()
 	switch {
 	case !sm.Spec.HasOwner():
@@ -69,10 +69,10 @@ func agentState(sm *machine) []Finding {
 			"set spec.killIfCommands if someone works at this host; for a server, see docs/start/scheduledmachine.md#lend-a-server")
 	case sm.Status.NodeRef == nil:
 		return ok("none needed without a Node")
-	case required == v1alpha1.AgentCheckOff:
+	case required == v1beta1.AgentCheckOff:
 		return ok("exempt by the annotation agent-check")
 	case agent == nil:
-		return warning("the agent has not reported yet", explained(v1alpha1.ConditionAgentReady))
+		return warning("the agent has not reported yet", explained(v1beta1.ConditionAgentReady))
 	case agent.Status == metav1.ConditionTrue:
 		return ok("armed")
 	case agent.Status == metav1.ConditionUnknown:

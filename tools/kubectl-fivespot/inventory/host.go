@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/schedule"
 )
 
@@ -39,7 +39,7 @@ type Host struct {
 	Name, Address, User, KeyFile, KeySecret, Timezone string
 	Port                                              int
 	Labels                                            map[string]string
-	Wake                                              *v1alpha1.WakeOnLAN
+	Wake                                              *v1beta1.WakeOnLAN
 	// Origin is the file and line, followed by ": ", or empty.
 	Origin string
 }

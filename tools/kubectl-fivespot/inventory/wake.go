@@ -10,11 +10,11 @@ import (
 	"strings"
 	"unicode"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // parseWake returns spec.wakeOnLAN, or nil for a host without a MAC address.
-func parseWake(f map[string]string, address string) (*v1alpha1.WakeOnLAN, error) {
+func parseWake(f map[string]string, address string) (*v1beta1.WakeOnLAN, error) {
 	if f[MAC] == "" {
 		return nil, nil
 	}
@@ -35,7 +35,7 @@ func parseWake(f map[string]string, address string) (*v1alpha1.WakeOnLAN, error)
 	if isOutside(address, target) {
 		return nil, fmt.Errorf("%s is not in the subnet %s; put the host's subnet or broadcast address in the column %s", address, target, WakeAddress)
 	}
-	return &v1alpha1.WakeOnLAN{MACAddress: mac.String(), Address: ip.String(), Port: number}, nil
+	return &v1beta1.WakeOnLAN{MACAddress: mac.String(), Address: ip.String(), Port: number}, nil
 }
 
 // IsNotBroadcast reports whether a wake address is certainly not the broadcast address of a subnet:

@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/deploy"
 )
@@ -132,7 +132,7 @@ func (m Model) DefaultZone(local string) (isLocal bool, _ error) {
 // model is the user's own and decides what happens after a reclaim.
 func (m Model) LendWhileLocked(lend, usersModel bool) error {
 	fields := map[string]any{"lendWhileLocked": lend}
-	returns := cmp.Or(m.Field("afterReclaim"), string(v1alpha1.Return)) == string(v1alpha1.Return)
+	returns := cmp.Or(m.Field("afterReclaim"), string(v1beta1.Return)) == string(v1beta1.Return)
 	given := usersModel && m.Field("returnAfter") != ""
 	if lend && returns && !given {
 		fields["returnAfter"] = ReturnAfterLocked

@@ -11,13 +11,13 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Typed returns the model as a ScheduledMachine. If a value has the wrong type, the error names its
 // field and the expected type.
-func (m Model) Typed() (*v1alpha1.ScheduledMachine, error) {
-	sm := &v1alpha1.ScheduledMachine{}
+func (m Model) Typed() (*v1beta1.ScheduledMachine, error) {
+	sm := &v1beta1.ScheduledMachine{}
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(m.Object, sm)
 	if err == nil {
 		return sm, nil

@@ -10,7 +10,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // width of all bars together, in characters.
@@ -23,7 +23,7 @@ type Step struct {
 }
 
 // Steps returns the completed steps of a removal in the order of their times.
-func Steps(r *v1alpha1.Removal) []Step {
+func Steps(r *v1beta1.Removal) []Step {
 	steps := []Step{{"observed", r.ObservedAt.Time}}
 	for _, step := range []struct {
 		name string

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 var start = time.Date(2026, 12, 17, 9, 0, 0, 0, time.UTC)
@@ -22,7 +22,7 @@ func at(milliseconds int) *metav1.MicroTime {
 }
 
 func TestWrite_BarsFollowEachOther(t *testing.T) {
-	steps := Steps(&v1alpha1.Removal{
+	steps := Steps(&v1beta1.Removal{
 		ObservedAt: *at(10), MachineGoneAt: at(4000), NodeDeletedAt: at(50), PodsDeletedAt: at(30), PodsGoneAt: at(2000),
 	})
 	var out strings.Builder

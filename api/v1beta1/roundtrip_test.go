@@ -1,4 +1,4 @@
-package v1alpha1_test
+package v1beta1_test
 
 import (
 	"encoding/json"
@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
@@ -84,14 +84,14 @@ func (s server) keepsKillIfCommands(t *testing.T) {
 			require.NoError(t, err)
 
 			s.create(t, throughYAML(t, written))
-			sm := &v1alpha1.ScheduledMachine{}
+			sm := &v1beta1.ScheduledMachine{}
 			require.NoError(t, s.client.Get(t.Context(), client.ObjectKeyFromObject(written), sm))
 			require.Equal(t, tt.agent, len(sm.Spec.KillIfCommands) > 0)
 			require.Equal(t, tt.agent, !reclaim.ConfigFor(sm.Spec.KillIfCommands).Inert())
 
 			data, err := yaml.Marshal(sm)
 			require.NoError(t, err)
-			again := &v1alpha1.ScheduledMachine{}
+			again := &v1beta1.ScheduledMachine{}
 			require.NoError(t, yaml.UnmarshalStrict(data, again))
 			again.Labels = map[string]string{"touched": "true"}
 			require.NoError(t, s.client.Update(t.Context(), again))
@@ -111,7 +111,7 @@ func (s server) typedClientLosesNothing(t *testing.T) {
 			s.create(t, u)
 			before := s.stored(t, u.GetName()).Object["spec"]
 
-			sm := &v1alpha1.ScheduledMachine{}
+			sm := &v1beta1.ScheduledMachine{}
 			require.NoError(t, s.client.Get(t.Context(), client.ObjectKeyFromObject(u), sm))
 			sm.Labels = map[string]string{"touched": "true"}
 			require.NoError(t, s.client.Update(t.Context(), sm))
@@ -127,21 +127,21 @@ func (s server) keepsStatus(t *testing.T) {
 	u := fromFile(t, "basic.yaml")
 	u.SetName("with-status")
 	s.create(t, u)
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, s.client.Get(t.Context(), client.ObjectKeyFromObject(u), sm))
 
 	at := metav1.NewMicroTime(time.Date(2026, 4, 19, 21, 30, 0, 250_001_000, time.UTC))
-	sm.Status.Phase = v1alpha1.PhaseEmergencyRemove
-	sm.Status.NodeRef = &v1alpha1.NodeReference{Name: "with-status", UID: "n-1"}
-	sm.Status.Reclaim = &v1alpha1.ReclaimStatus{
+	sm.Status.Phase = v1beta1.PhaseEmergencyRemove
+	sm.Status.NodeRef = &v1beta1.NodeReference{Name: "with-status", UID: "n-1"}
+	sm.Status.Reclaim = &v1beta1.ReclaimStatus{
 		ID: "r-1", Reason: "process-match: java", RequestedAt: at,
-		Removal: v1alpha1.Removal{NodeName: "with-status", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: at, CordonedAt: &at},
+		Removal: v1beta1.Removal{NodeName: "with-status", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: at, CordonedAt: &at},
 	}
 	want := sm.Status.DeepCopy()
 	want.NodeRef.APIVersion, want.NodeRef.Kind = "v1", "Node"
 	require.NoError(t, s.client.Status().Update(t.Context(), sm))
 
-	got := &v1alpha1.ScheduledMachine{}
+	got := &v1beta1.ScheduledMachine{}
 	require.NoError(t, s.client.Get(t.Context(), client.ObjectKeyFromObject(u), got))
 	require.True(t, got.Status.Reclaim.RequestedAt.Equal(&at), "microseconds are kept")
 	wantJSON, err := json.Marshal(want)
@@ -158,15 +158,15 @@ func (s server) printsColumns(t *testing.T) {
 	u := fromFile(t, "basic.yaml")
 	u.SetName("in-a-table")
 	s.create(t, u)
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, s.client.Get(t.Context(), client.ObjectKeyFromObject(u), sm))
 	next := metav1.NewTime(time.Now().Add(24 * time.Hour))
 	sm.Status.NextActivation = &next
-	sm.Status.Phase = v1alpha1.PhaseInactive
+	sm.Status.Phase = v1beta1.PhaseInactive
 	sm.Status.InSchedule = true
 	sm.Status.Conditions = []metav1.Condition{
-		{Type: v1alpha1.ConditionScheduled, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonScheduleDisabled, LastTransitionTime: metav1.Now()},
-		{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonScheduleDisabled, LastTransitionTime: metav1.Now()},
+		{Type: v1beta1.ConditionScheduled, Status: metav1.ConditionFalse, Reason: v1beta1.ReasonScheduleDisabled, LastTransitionTime: metav1.Now()},
+		{Type: v1beta1.ConditionReady, Status: metav1.ConditionTrue, Reason: v1beta1.ReasonScheduleDisabled, LastTransitionTime: metav1.Now()},
 	}
 	require.NoError(t, s.client.Status().Update(t.Context(), sm))
 

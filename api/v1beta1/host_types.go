@@ -1,4 +1,4 @@
-package v1alpha1
+package v1beta1
 
 // HostPriority is the priority of the cluster's processes on the host.
 // +kubebuilder:validation:Enum=Idle;Normal

@@ -1,4 +1,4 @@
-package v1alpha1
+package v1beta1
 
 // Labels, annotations and the finalizer that the controller uses on objects of the management
 // cluster.

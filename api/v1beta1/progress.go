@@ -1,4 +1,4 @@
-package v1alpha1
+package v1beta1
 
 // ConditionAwaitingProgress, present while true: the machine waits, and neither its owner, a host
 // that is off nor an operator's setting explains the wait. This is normal while a machine joins or

@@ -1,4 +1,4 @@
-package v1alpha1
+package v1beta1
 
 // IsReference reports whether a schedule provider decides when the schedule is open.
 func (s *Schedule) IsReference() bool { return s.Name != "" }

@@ -1,4 +1,4 @@
-package v1alpha1
+package v1beta1
 
 const (
 	// KubeRouterAnnotation on a ScheduledMachine says for which IP families its cluster runs

@@ -1,6 +1,6 @@
-// Package v1alpha1 holds the ScheduledMachine API, group 5spot.finos.org. It is the source of the
+// Package v1beta1 holds the ScheduledMachine API, group 5spot.finos.org. It is the source of the
 // CustomResourceDefinition, the deepcopy functions and docs/reference/api.md; `make generate` writes all three.
 //
 // +kubebuilder:object:generate=true
 // +groupName=5spot.finos.org
-package v1alpha1
+package v1beta1

@@ -1,4 +1,4 @@
-package v1alpha1_test
+package v1beta1_test
 
 import (
 	"strings"
@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 const reference = "apiVersion: spotschedules.5spot.finos.org/v1alpha1, kind: TimeBasedSpotSchedule, name: nights"
@@ -242,7 +242,7 @@ func (s server) refusesBadValues(t *testing.T) {
 }
 
 func (s server) refusesAnotherCluster(t *testing.T) {
-	sm := &v1alpha1.ScheduledMachine{}
+	sm := &v1beta1.ScheduledMachine{}
 	u := fromFile(t, "basic.yaml")
 	u.SetName("moved")
 	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, sm))

@@ -1,4 +1,4 @@
-package v1alpha1
+package v1beta1
 
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -7,7 +7,7 @@ import (
 )
 
 // GroupVersion identifies this API.
-var GroupVersion = schema.GroupVersion{Group: "5spot.finos.org", Version: "v1alpha1"}
+var GroupVersion = schema.GroupVersion{Group: "5spot.finos.org", Version: "v1beta1"}
 
 // AddToScheme makes the types known to a scheme.
 func AddToScheme(scheme *runtime.Scheme) error {

@@ -1,4 +1,4 @@
-package v1alpha1_test
+package v1beta1_test
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"5spot.finos.org/node-reclaim/api/v1alpha1"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
@@ -42,7 +42,7 @@ func TestCRD_OnAPIServer(t *testing.T) {
 func start(t *testing.T) server {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	require.NoError(t, v1alpha1.AddToScheme(scheme))
+	require.NoError(t, v1beta1.AddToScheme(scheme))
 	cp := controlplane.ForTest(t, controlplane.Options{CRDs: []string{filepath.Join(controlplane.Root(), "deploy", "crds")}})
 	c, err := client.New(cp.Config, client.Options{Scheme: scheme})
 	require.NoError(t, err)
@@ -61,7 +61,7 @@ func (s server) create(t *testing.T, obj client.Object) {
 func (s server) stored(t *testing.T, name string) *unstructured.Unstructured {
 	t.Helper()
 	u := &unstructured.Unstructured{}
-	u.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("ScheduledMachine"))
+	u.SetGroupVersionKind(v1beta1.GroupVersion.WithKind("ScheduledMachine"))
 	require.NoError(t, s.client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, u))
 	return u
 }
