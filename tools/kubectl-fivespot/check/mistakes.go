@@ -10,7 +10,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
-// mistakes reports values that the API server accepts, but that protect nobody, or break the Node when
+// mistakes reports values that the API server accepts, but that protect no owner, or break the Node when
 // the host joins.
 func mistakes(sm *machine) (found []Finding) {
 	for _, entry := range sm.Spec.KillIfCommands {
