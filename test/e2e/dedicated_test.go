@@ -112,6 +112,7 @@ func newHostInOffice(t testing.TB) (*environment, office) {
 	lan.reach(t, strconv.Itoa(s.ssh.Port))
 	options := containerOptions(t, s.ssh, binaries, agentImage(t))
 	furnish := options.Furnish
+	options.Packages = []string{"nftables"}
 	options.Network, options.Furnish = lan.host, func(root string) {
 		furnish(root)
 		furnishOffice(t, root, api)

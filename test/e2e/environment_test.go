@@ -130,6 +130,9 @@ func (s *environment) lendWith(change func(*v1beta1.ScheduledMachineSpec)) {
 	if realK0s != "" {
 		useRealK0s(&sm.Spec)
 	}
+	if s.container != nil {
+		sm.Spec.HostIsolation = v1beta1.HostIsolationMounts // the rules of Full would apply to this computer's network
+	}
 	change(&sm.Spec)
 	sm.Spec.AfterReclaim, sm.Spec.GracefulShutdownTimeout = v1beta1.DisableSchedule, "0s"
 	sm.Spec.InfrastructureSpec.Spec.Raw = fmt.Appendf(nil, `{"address":%q,"port":%d,"sshKeyRef":{"name":%q}}`, address, s.ssh.Port, sshKey)
