@@ -236,7 +236,10 @@ start_listening() {
 owner_objects() {
   is_installed && [ -s "$data_dir/kubelet.conf" ] || return 1
   reason=$(sh "$here/join.sh" "$root" check-owner 2>/dev/null)
-  [ -n "$reason" ] && observe && [ ! -e "$record/armed" ] || return 1
+  [ -n "$reason" ] || return 1
+  # An agent can have armed since the last answer of the API server.
+  system systemctl show --property=StatusText 5spot-reclaim-agent | grep -qE '^StatusText=(armed|request)' && touch "$record/armed"
+  observe && [ ! -e "$record/armed" ] || return 1
   [ "$node" != replaced ] && { [ "$node" != missing ] || [ -s "$record/node" ]; }
 }
 

@@ -131,6 +131,17 @@ func TestStandIn_StopsOnceAnAgentHasArmed(t *testing.T) {
 	require.False(t, h.has(leavingPath))
 }
 
+func TestStandIn_AsksSystemdAboutAgentDuringOutage(t *testing.T) {
+	t.Parallel()
+	for state, ends := range map[string]bool{reclaim.StateArmed: false, reclaim.StateRequesting: false, reclaim.StateInert: true} {
+		h := newUnarmedHost(t, os.Getenv("PATH"))
+		h.program(t, "systemctl", `[ "$1" != show ] || echo "StatusText=`+state+`: details"`)
+		h.runs(t, "java", "java")
+		h.guard(t, "stand-in", "", "")
+		require.Equal(t, ends, h.has(leavingPath), state)
+	}
+}
+
 func TestStandIn_IgnoresProcessesOfCluster(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {

@@ -69,7 +69,7 @@ func measureReclaims(b *testing.B, page *report.Page) {
 			"The pods use the host network, so kube-router does not run. In a container, the agent polls every 250 ms instead of receiving process events. "+
 			"Each cell shows the median and the range of %d runs. Zombies count as ended. Budgets are checked before rounding.\n\n"+
 			"In every row, the *kill time* starts when the reclaim request is stored, and ends with the last pod process. "+
-			"In the last row, the machine has custom clean-up commands, so the kubelet kills all pods except the agent's, and the Node is deleted afterwards.\n\n"+
+			"In the last row, the machine has custom clean-up commands and its guard ignores the deletion, so the kubelet kills all pods except the agent's, and the Node is deleted afterwards.\n\n"+
 			"The host shares its CPUs with both control planes, and uses cgroup %s. "+
 			"With v1, the guard lists and signals each process; with v2, one write kills all of them.",
 			busyPods, programs, reclaimRuns, cgroupVersion()),

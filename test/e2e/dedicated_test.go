@@ -67,13 +67,16 @@ func TestDedicatedIP_WithTheSample(t *testing.T) {
 			require.Contains(s, s.inCluster("ip", "-4", "address"), " "+leased+"/24 ")
 		}},
 		{"its pods end with its interface, and start again with the next", func(s *environment) {
-			installer := s.onHost("pgrep", "--oldest", "--full", "5spot-reclaim-agen[t] sync")
+			var installer string
+			installerRuns := func() bool {
+				pid, err := s.host.Output("pgrep", "--oldest", "--full", "5spot-reclaim-agen[t] sync")
+				installer = pid
+				return err == nil
+			}
+			s.await("the pod runs", installerRuns)
 			s.inCluster("ip", "link", "delete", "cluster0")
 			s.await("the pod has ended", func() bool { _, err := s.host.Output("test", "-e", "/proc/"+installer); return err != nil })
-			s.await("it runs again", func() bool {
-				_, err := s.host.Output("pgrep", "--full", "5spot-reclaim-agen[t] sync")
-				return err == nil
-			})
+			s.await("it runs again", installerRuns)
 		}},
 		{"a reclaim leaves nothing", func(s *environment) { s.reclaimRestores(before) }},
 	})

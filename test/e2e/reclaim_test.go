@@ -26,10 +26,21 @@ func TestHostScripts_OverSSH(t *testing.T) {
 		{"a host whose owner works does not join", (*environment).refusesToJoin},
 		{"the clean-up kills the pods and leaves nothing", func(s *environment) { s.reclaimed(); s.awaitCleanHost() }},
 		{"the guard kills the pods without k0smotron, and a Job counts no failure", (*environment).endsAJobWithoutK0smotron},
-		{"without clean-up commands the kubelet kills the pods", func(s *environment) {
+		{"with custom clean-up commands the guard kills the pods and cleans the host", func(s *environment) {
 			s.cleanUpWith("true")
 			s.lendAgain()
-			s.onHost("test", "!", "-e", "/var/lib/5spot-host/node-deleted")
+			deletions := func() int {
+				return strings.Count(s.journal("-t", "5spot-guard"), "the Node was deleted after a request")
+			}
+			before := deletions()
+			s.await("the guard knows its Node", func() bool { _, err := s.host.Output("test", "-s", "/var/lib/5spot-host/node"); return err == nil })
+			s.onHost("rm", "/var/lib/5spot-host/reclaim") // the signal after five seconds must not overtake the deletion
+			s.reclaimed()
+			s.await("the guard has logged the deletion", func() bool { return deletions() > before })
+			s.awaitCleanHost()
+		}},
+		{"without a guard that takes deletions the kubelet kills the pods", func(s *environment) {
+			s.lendAgain()
 			s.onHost("systemctl", "stop", "5spot-guard") // it would remove k0s, which the next step needs
 			s.reclaimedByKubelet()
 			require.Equal(s, "loaded", s.unit("k0sworker", "LoadState"))

@@ -15,6 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/api/v1beta1"
+	"5spot.finos.org/node-reclaim/test/framework/testenv"
 )
 
 const (
@@ -46,8 +48,13 @@ func (s *environment) reclaimedWithoutK0smotron() reclaimTimes {
 	return times
 }
 
-// reclaimedByKubelet is reclaimed with clean-up commands of the user, which leave the DaemonSet running.
+// reclaimedByKubelet is reclaimed with clean-up commands of the user, and a guard that takes no
+// deletions, as in a loan of 1.7.18. The DaemonSet keeps running.
 func (s *environment) reclaimedByKubelet() reclaimTimes {
+	s.onHost("rm", "/var/lib/5spot-host/node-deleted")
+	_, err := s.env.Management.RunKubectl(s.Context(), "-n", testenv.Namespace, "annotate", "machines.cluster.x-k8s.io", node,
+		v1beta1.GuardTakesDeletionsAnnotation+"-")
+	require.NoError(s, err)
 	s.startBusyPods()
 	times := s.timeReclaim(slices.DeleteFunc(s.podProcesses(), func(process string) bool {
 		comm, _ := os.ReadFile(process + "/comm") // empty if the process has ended

@@ -122,7 +122,7 @@ func TestStoredSuspension_KeepsItsCause(t *testing.T) {
 		status := d.upgradeAsleep(fixture)
 		d.w.Pass(26 * time.Hour)
 		require.Empty(t, d.Packets())
-		require.EqualValues(t, cause, d.suspendedBy())
+		require.Equal(t, cause, d.suspendedBy())
 		require.Equal(t, status.WakeSuspension(), d.SM().Status.WakeSuspension())
 
 		d.Refusal = hostscripts.StatusProgramRuns
