@@ -35,9 +35,11 @@ func (w *World) probe(ctx context.Context, address string) bool {
 	if w.byAddress[name].answers() {
 		return !strings.HasPrefix(port, "102") // no kubelet listens on another port than its default
 	}
+	timeout := make(chan struct{}) // with a timer, the next probe could run beside an event
+	w.loop.Submit("probe "+address, func() { w.loop.After(time.Second, func() { close(timeout) }) })
 	select {
 	case <-ctx.Done():
-	case <-time.After(time.Second):
+	case <-timeout:
 	}
 	return false
 }
