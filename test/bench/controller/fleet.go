@@ -72,6 +72,7 @@ func machineList() *unstructured.UnstructuredList {
 
 func startFleet(b report.Bench, program string, machines int) fleet {
 	f := fleet{bench: start(b, program, nil)}
+	f.OK(f.env.ProtectChild(f.Ctx))
 	f.childKubeconfigs = []string{f.addCluster(removalCluster, f.env.Child.Kubeconfig)}
 	for i := range clusters {
 		namespace := fmt.Sprint("team-", i)

@@ -78,7 +78,7 @@ func Start(ctx context.Context, o Options) (_ *Environment, err error) {
 	}{
 		{"management control plane: etcd, kube-apiserver, CRDs of Cluster API, of the stand-in for k0smotron, and ours", func() error { return l.startManagement(o) }},
 		{"child control plane: etcd, kube-apiserver with Node authorizer and NodeRestriction", func() error { return l.startChild(o.Workloads) }},
-		{"Pod Security in the child cluster, and a stand-in for kube-router", func() error { return l.protectChild(ctx) }},
+		{"Pod Security in the child cluster, and a stand-in for kube-router", func() error { return l.ProtectChild(ctx) }},
 		{"Cluster API core manager", l.startCAPI},
 		{"stand-in for k0smotron, and the child's kubeconfig Secret", func() error { return l.startHosts(ctx, o) }},
 	}

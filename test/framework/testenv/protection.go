@@ -20,10 +20,10 @@ const KubeRouter = `{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: kube
   spec: {selector: {matchLabels: {app: stand-in}}, template: {metadata: {labels: {app: stand-in}},
     spec: {nodeSelector: {stand-in: none}, containers: [{name: kube-router, image: none, args: [--enable-ipv6]}]}}}}`
 
-// protectChild provides what a machine with an owner needs to join: kube-router's DaemonSet, and the
+// ProtectChild provides what a machine with an owner needs to join: kube-router's DaemonSet, and the
 // policies of Pod Security. Their bindings cover only namespaces that enforce a level, so that tests can
 // create any pod elsewhere. Applying deploy/admission/pod-security with kubectl removes that limit.
-func (l *Environment) protectChild(ctx context.Context) error {
+func (l *Environment) ProtectChild(ctx context.Context) error {
 	objects, err := podSecurityObjects()
 	if err != nil {
 		return err
