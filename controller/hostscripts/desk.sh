@@ -1,13 +1,15 @@
 # shellcheck shell=sh disable=SC2154
 # The functions of join.sh for spec.lendWhileLocked. Package desk of the agent has the same rules.
 
-# sessions prints the properties of the sessions of logind, each after an empty line.
+# sessions prints the properties of each session after an empty line. It skips one that has just ended.
 sessions() {
   listed=$(system loginctl list-sessions --no-legend) || return 1
   for id in $(printf '%s\n' "$listed" | awk '{ print $1 }'); do
     echo
     system loginctl show-session "$id" -p Name -p Class -p State -p Remote -p RemoteHost -p LockedHint -p Leader \
-      -p Service -p TTY || return 1
+      -p Service -p TTY && continue
+    listed=$(system loginctl list-sessions --no-legend) || return 1
+    ! printf '%s\n' "$listed" | grep -qE "^ *$id( |$)" || return 1
   done
 } </dev/null 2>/dev/null
 

@@ -72,3 +72,24 @@ func TestJoin_LockedDeskNeedsTheFieldAndLogind(t *testing.T) {
 		require.Equal(t, test.status, status, "%s: %s", name, output)
 	}
 }
+
+func TestJoin_SkipsOnlySessionThatHasEnded(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		for name, test := range map[string]struct {
+			secondList string
+			status     int
+		}{
+			"it has ended":           {`printf ' 1 1000 ada\n91 9 lp\n'`, 0},
+			"it is still listed":     {`printf ' 1 1000 ada\n 9 0 root\n'`, StatusProgramRuns},
+			"logind stops answering": {"exit 1", StatusProgramRuns},
+		} {
+			h := withIDE(t, path, "ada user locked")
+			// Session 9 is listed first, and cannot be read.
+			h.program(t, "loginctl", `[ "$1" = list-sessions ] || exec cat "sessions/$2"
+if [ -e listed ]; then `+test.secondList+`; else touch listed; echo 9; ls sessions; fi`)
+			status, output := h.joinAs(t, lockedJoin())
+			require.Equal(t, test.status, status, "%s: %s", name, output)
+		}
+	})
+}
