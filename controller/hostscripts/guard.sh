@@ -7,7 +7,7 @@ here=${0%/*} root=${2-} in_guard=true
 . "$here/clean.sh"
 . "$here/files.sh"
 . "$here/units.sh"
-machine=$(recorded machine) has_owner=$(recorded owner)
+machine=$(recorded machine) has_owner=$(recorded owner) cleaned_by=$(recorded clean-up) expected=$record/agent-expected
 
 # Seconds between two checks, before and after the Node has registered.
 JOIN_INTERVAL=2 INTERVAL=10
@@ -35,19 +35,29 @@ pem() {
 }
 
 kubectl() {
-  limit $((REQUEST_LIMIT * 5 / 2)) "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" --cache-dir=/dev/null --request-timeout=${REQUEST_LIMIT}s "$@"
+  limit $((REQUEST_LIMIT * 5 / 2)) ${k0s_pid:+nsenter --net --mount --target "$k0s_pid"} \
+    "$k0s" kubectl --kubeconfig "$data_dir/kubelet.conf" --cache-dir=/dev/null --request-timeout=${REQUEST_LIMIT}s "$@"
 }
 
 # get PATH prints the answer of the API server. curl is cheaper than the kubectl in k0s, but the host
 # may lack it, and before 7.86 it ignores the address ranges in NO_PROXY.
 get() {
-  if body=$(system curl -q --silent --max-time $REQUEST_LIMIT --cacert "$(pem certificate-authority)" \
-    --cert "$(pem client-certificate)" --key "$(pem client-key)" "$(setting server)$1"); then
+  if body=$(system ${k0s_pid:+nsenter --net --mount --target "$k0s_pid"} curl -q --silent --max-time $REQUEST_LIMIT \
+    --cacert "$(pem certificate-authority)" --cert "$(pem client-certificate)" --key "$(pem client-key)" "$(setting server)$1"); then
     printf '%s\n' "$body"
   else
     kubectl get --raw "$1" 2>&1
   fi
   rm -f "$record"/*.$$
+}
+
+# choose_network sets k0s_pid if the next request is to come from the dedicated IP, which may be the
+# only address that reaches the API server. The host asks again if that finds the Node or gets no answer.
+choose_network() {
+  case $network:$last:$k0s_pid in
+    own:unknown: | own:untrusted:* | own:missing:?* | own:rejected:?*) k0s_pid=$(system systemctl show --value -p MainPID k0sworker | grep -vx 0) ;;
+    *) k0s_pid='' ;;
+  esac
 }
 
 # node_name prints the name of the Node. The owner can rename the host while it is lent.
@@ -83,7 +93,7 @@ observe() {
   if [ ! -s "$record/unit" ]; then
     cp "$unit" "$record/unit"
   fi
-  if [ "$(recorded clean-up)" != controller ]; then
+  if [ "$cleaned_by" != controller ]; then
     keep_iptables
   fi
   node=unknown
@@ -119,11 +129,18 @@ compare_uid() {
 }
 
 # note_agent ends stand_in once the Node has an armed agent or shell tool, or a label that turns them off.
+# It also notes whether an agent should run. The shell tool replaces it until the Node gets the taint.
 note_agent() {
   case $answer in
-    *'\"state\":\"armed\"'* | *'\"state\":\"request'*) touch "$record/armed" ;;
+    *'\"state\":\"armed\"'* | *'\"state\":\"request'*) [ -e "$record/armed" ] || touch "$record/armed" ;;
     *'/reclaim-agent":"enabled"'*) ;;
     *'/reclaim-agent":"'*) touch "$record/armed" ;;
+  esac
+  case $answer in
+    *'/reclaim-agent":"enabled"'*'/agent-not-armed"'*) [ -e "$expected" ] || touch "$expected" ;;
+    *'\"version\":\"reclaim-on-match.sh\"'*) [ ! -e "$expected" ] || rm "$expected" ;;
+    *'/reclaim-agent":"enabled"'*) [ -e "$expected" ] || touch "$expected" ;;
+    *) [ ! -e "$expected" ] || rm "$expected" ;;
   esac
 }
 
@@ -165,21 +182,27 @@ follow_profile() {
 }
 
 agent_has_failed() {
-  ! system systemctl --quiet is-active 5spot-reclaim-agent && system systemctl --quiet is-enabled 5spot-reclaim-agent
+  ! system systemctl --quiet is-active 5spot-reclaim-agent || return 1
+  [ -e "$expected" ] || system systemctl --quiet is-enabled 5spot-reclaim-agent
 }
 
 # owner_is_unheard reports whether a listed program runs while the agent cannot request the removal,
-# because it has failed or its credential does not work.
+# because it has failed or its credential does not work. If the agent's program gives no answer either,
+# join.sh checks the list of the join. patience is the number of seconds that the agent has to recover.
 owner_is_unheard() {
-  agent=$root/usr/local/bin/5spot-reclaim-agent
-  if [ ! -x "$agent" ]; then
+  agent=$root/usr/local/bin/5spot-reclaim-agent patience=$GONE_DELAY
+  if [ ! -x "$agent" ] && [ ! -e "$expected" ]; then
     return 1
   fi
   if [ "$node" != rejected ] && [ "$node" != untrusted ] && ! agent_has_failed; then
     return 1
   fi
-  limit 20 "$agent" check >/dev/null 2>&1
-  [ $? = 3 ]
+  report=$(limit 20 "$agent" check 2>/dev/null)
+  case $?:$report in 3:*) return 0 ;; 0:?*) return 1 ;; esac # an empty file also exits with 0
+  [ -e "$expected" ] && [ "$node" != leaving ] || return 1
+  patience=$INTERVAL
+  sh "$here/join.sh" "$root" check-owner ignore-keep >/dev/null 2>&1
+  [ $? = 75 ]
 }
 
 # end_pods CAUSE kills the pods and stops k0s, which the file "leaving" keeps from starting again. It
@@ -305,12 +328,10 @@ decide() {
   if [ -n "$has_owner" ] && has_vanished; then
     leave "the API server has not answered for 12 hours"
   fi
-  if owner_is_unheard; then
-    unheard=$((unheard + pause))
-  else
+  unheard=$((unheard + pause))
+  if ! owner_is_unheard; then
     unheard=0
-  fi
-  if [ $unheard -gt $GONE_DELAY ]; then
+  elif [ $unheard -gt "$patience" ]; then
     leave "a listed program runs, and the agent cannot report it"
   fi
 }
@@ -321,10 +342,11 @@ watch() {
     leave "its clean-up is not complete"
   fi
   start_listening
-  last='' waited=0 unheard=0
+  last='' waited=0 unheard=0 k0s_pid='' network=$(recorded network)
   while [ -d "$record" ]; do
     node=leaving
     if [ ! -e "$record/leaving" ]; then
+      choose_network
       observe
     fi
     if [ "$node" != "$last" ]; then

@@ -7,9 +7,9 @@
 #   77  the host could not be checked
 #   80 to 91  an attempt has just failed; see start.sh
 #   103 to 119  the causes that are named below
-# Usage: join.sh [ROOT [check-owner]]. ROOT replaces / in tests. With check-owner, it only looks for
-# the causes 75 to 77, and prints the reason for a reclaim request. The file "data" in the same
-# directory has one value per line, after a key.
+# Usage: join.sh [ROOT [check-owner [ignore-keep]]]. ROOT replaces / in tests. With check-owner, it
+# only looks for the causes 75 to 77, and prints the reason for a reclaim request. The file "data" in
+# the same directory has one value per line, after a key.
 # shellcheck source-path=SCRIPTDIR
 PROGRAM_RUNS=75 KEPT=76 UNCHECKED=77
 ON_BATTERY=103 MEMORY_IN_USE=104 DISK_FULL=105 FIREWALL_AT_RISK=106 FIREWALL_UNTESTED=107
@@ -256,9 +256,9 @@ repeat_failure() {
   rm -f "$root/run/5spot-join-failed"
 }
 
-# check_owner refuses while the owner keeps or uses the machine.
+# check_owner [ignore-keep] refuses while the owner keeps or uses the machine.
 check_owner() {
-  if [ -e "$root/etc/5spot/keep" ]; then
+  if [ -e "$root/etc/5spot/keep" ] && [ "${1-}" != ignore-keep ]; then
     echo "keep: /etc/5spot/keep exists"
     refuse $KEPT "/etc/5spot/keep exists; remove it to lend the machine again"
   elif [ ! -r "$root/proc/1/comm" ]; then
@@ -281,7 +281,7 @@ if [ "${2-}" = check-programs ]; then
 fi
 . "$here/desk.sh"
 if [ "${2-}" = check-owner ]; then
-  check_owner
+  check_owner "${3-}"
   exit
 fi
 . "$here/files.sh"
