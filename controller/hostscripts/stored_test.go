@@ -15,6 +15,20 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/stored"
 )
 
+// storedCluster is the cluster to which the stored hosts are lent.
+const storedCluster = "team-a/lab"
+
+// newHostBeforeLoan returns the workstation that the releases have lent.
+func newHostBeforeLoan(t *testing.T) *host {
+	t.Helper()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.touch(t, "run/netns/cni-podman", "etc/cni/net.d/10-calico.conflist")
+	h.write(t, "etc/pip.conf", "of the owner\n")
+	h.write(t, "proc/sys/kernel/panic", "0\n")
+	h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n")
+	return h
+}
+
 // restoreStored adds the files that a release has left on a lent host.
 func (h host) restoreStored(t *testing.T, fixture string) {
 	t.Helper()
@@ -30,6 +44,11 @@ func (h host) restoreStored(t *testing.T, fixture string) {
 			require.NoError(t, syscall.Mkfifo(path, 0o600))
 		case file.Type == "link":
 			require.NoError(t, os.Symlink(content, path))
+		case file.Type == "original": // the join has renamed this file of the host, and put a copy in its place
+			original := filepath.Join(h.root, content)
+			require.NoError(t, os.Rename(original, path))
+			status, output := h.sh(t, "-c", `cp -p "$0" "$1"`, path, original)
+			require.Zero(t, status, output)
 		case file.Script != "":
 			h.write(t, name, string(stored.Read(t, file.Script)))
 		default:
@@ -45,10 +64,7 @@ func TestStoredHost_IsLeftAsFound(t *testing.T) {
 	stored.Each(t, "*/host.yaml", func(t *testing.T, fixture string) {
 		t.Parallel()
 		for name, joinsAgain := range map[string]bool{"clean-up after an upgrade": false, "join after an upgrade": true} {
-			h := newWorkstation(t, os.Getenv("PATH"))
-			h.touch(t, "run/netns/cni-podman", "etc/cni/net.d/10-calico.conflist")
-			h.write(t, "proc/sys/kernel/panic", "0\n")
-			h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n")
+			h := newHostBeforeLoan(t)
 			before := h.tree(t)
 			h.restoreStored(t, fixture)
 			record := h.read(t, "var/lib/5spot-host/data")
@@ -61,10 +77,26 @@ func TestStoredHost_IsLeftAsFound(t *testing.T) {
 				h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n") // it changes only in the cluster's namespace
 			}
 			if joinsAgain {
-				h.lend(t, Join{Idle: true})
+				h.lend(t, Join{Idle: true, Cluster: storedCluster})
 			}
-			h.cleanUp(t, "ws-1")
+			h.cleanUp(t, storedCluster+"/ws-1")
 			require.Equal(t, before, h.tree(t), name)
 		}
+	})
+}
+
+func TestStoredHost_IsOnlyCleanedForItsOwnCluster(t *testing.T) {
+	t.Parallel()
+	stored.Each(t, "2.*/host.yaml", func(t *testing.T, fixture string) {
+		h := newHostBeforeLoan(t)
+		h.logged(t, "nft", "")
+		h.restoreStored(t, fixture)
+		lent := h.tree(t)
+		h.cleanUp(t, "team-b/lab/ws-1")
+		require.Equal(t, lent, h.tree(t))
+
+		h.cleanUp(t, storedCluster+"/ws-1")
+		h.requireLent(t, false, "its own clean-up")
+		require.Contains(t, h.read(t, "calls"), "nft delete table inet fivespot\n")
 	})
 }

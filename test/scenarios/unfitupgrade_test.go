@@ -117,7 +117,8 @@ func TestStoredRefusal_KeepsEachReason(t *testing.T) {
 func TestStoredSuspension_KeepsItsCause(t *testing.T) {
 	each(t, map[string]k0smotron.JoinRefusalReason{
 		"1.4.0/objects/kept.yaml": k0smotron.KeptByOwner, "1.7.18/objects/kept.yaml": k0smotron.KeptByOwner,
-		"1.7.18/objects/unknown-cause.yaml": k0smotron.UnknownCause,
+		"1.7.18/objects/unknown-cause.yaml": k0smotron.UnknownCause, "2.0.0/objects/kept.yaml": k0smotron.KeptByOwner,
+		"2.0.0/objects/unknown-cause.yaml": k0smotron.UnknownCause,
 	}, func(t *testing.T, d hostFixture, fixture string, cause k0smotron.JoinRefusalReason) {
 		status := d.upgradeAsleep(fixture)
 		d.w.Pass(26 * time.Hour)

@@ -2,8 +2,11 @@ package scenarios
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -20,7 +23,7 @@ import (
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
-// fleetStates has the steps that lead to each state. The release 1.7.18 has run the same steps for the
+// fleetStates has the steps that lead to each state. Earlier releases have run the same steps for the
 // fixtures fleet-NAME.yaml.
 func fleetStates() map[string]func(hostFixture) {
 	lend := func(d hostFixture) { d.add("").w.Pass(2 * time.Minute) }
@@ -42,29 +45,102 @@ func fleetStates() map[string]func(hostFixture) {
 			d.Sleep()
 		},
 		"backing-off": func(d hostFixture) { d.Break(sim.NoAgentImage); lend(d); d.w.Pass(9 * time.Minute) },
+		"writing": func(d hostFixture) {
+			lend(d)
+			d.runJobPod("writer", claimedDisk)
+			d.Sleep()
+			d.spec(specClosed)
+			d.w.Pass(10 * time.Minute)
+		},
+		"other-key": func(d hostFixture) {
+			lend(d)
+			d.spec(specClosed + "," + specNoGrace)
+			d.w.Pass(2 * time.Minute)
+			d.Break(sim.OtherHostKey)
+			d.spec(specOpen)
+		},
+		"unfit-asleep": func(d hostFixture) { d.Refusal = hostscripts.StatusFirewallUnlisted; lend(d); d.Sleep() },
 	}
 }
 
+// eachStored runs a scenario for each release that has a fixture of a state that matches the pattern. The
+// host has the objects of that fixture, and the controller is stopped.
+func eachStored(t *testing.T, pattern string, scenario func(t *testing.T, d hostFixture, fixture, state string)) {
+	stored.Each(t, "*/objects/fleet-"+pattern+".yaml", func(t *testing.T, fixture string) {
+		_, state, _ := strings.Cut(strings.TrimSuffix(fixture, ".yaml"), "/fleet-")
+		withDesk(t, func(t *testing.T, d hostFixture) {
+			fleetStates()[state](d)
+			d.w.Pass(time.Minute)
+			d.w.StopController()
+			d.load(fixture)
+			scenario(t, d, fixture, state)
+		})
+	})
+}
+
 func TestUpgrade_ChangesNoState(t *testing.T) {
-	each(t, fleetStates(), func(t *testing.T, d hostFixture, name string, reach func(hostFixture)) {
-		reach(d)
-		d.w.Pass(time.Minute)
-		d.w.StopController()
-		d.load("1.7.18/objects/fleet-" + name + ".yaml")
-		before, machine := d.standing(), d.SM().Status.MachineRef
+	eachStored(t, "*", func(t *testing.T, d hostFixture, fixture, state string) {
+		before, records, machine := d.standing(), d.records(), d.SM().Status.MachineRef
 		d.w.StartController(sim.Flags{})
-		// The default isolation is now Full, so a host that is up and has not joined gets a new Machine.
-		renewed := name == "joining" || name == "refusing" || name == "unfit"
+		// Since 2.0.0 the default isolation is Full, so a host that is up and has not joined gets a new Machine.
+		renewed := stored.Before2(fixture) && slices.Contains([]string{"joining", "refusing", "unfit"}, state)
 		if renewed {
 			d.w.Pass(5 * time.Minute)
 			d.await("the state is back", func() bool { return reflect.DeepEqual(before, d.standing()) })
 		}
 		for range 30 {
 			d.w.Pass(time.Second)
-			require.Equal(t, before, d.standing())
+			now := d.standing()
+			if state == "other-key" { // 2.0.0 has no record of a mismatch, so the first probe reports it as new
+				now["Stalled since"] = before["Stalled since"]
+			}
+			require.Equal(t, before, now)
 		}
 		require.Equal(t, !renewed, reflect.DeepEqual(machine, d.SM().Status.MachineRef), "whether the Machine is kept")
+		if !stored.Before2(fixture) {
+			require.Equal(t, records, d.records())
+		}
 	})
+}
+
+func TestUpgrade_LoanIsReclaimedAndTheHostJoinsAgain(t *testing.T) {
+	eachStored(t, "lent", func(t *testing.T, d hostFixture, _, _ string) {
+		d.w.StartController(sim.Flags{})
+		d.staysIn()
+		d.annotate(d.SM(), v1beta1.ReleaseAnnotation, strconv.Quote(d.reclaim().ID))
+		d.AwaitLent(2 * time.Minute)
+		require.Equal(t, d.ownKey(), d.recordedKey())
+	})
+}
+
+// Without the child cluster, only status.hostMayWrite shows that the Node has volumes in use.
+func TestUpgrade_SilentHostKeepsItsVolumesDuringAnOutage(t *testing.T) {
+	eachStored(t, "writing", func(t *testing.T, d hostFixture, _, _ string) {
+		d.w.ChildDown()
+		d.w.StartController(sim.Flags{})
+		d.w.Pass(10 * time.Minute)
+		require.True(t, d.SM().Status.HostMayWrite)
+		require.False(t, d.machineDeleted())
+	})
+}
+
+func TestUpgrade_StoredCommandAcceptsTheOtherKey(t *testing.T) {
+	eachStored(t, "other-key", func(_ *testing.T, d hostFixture, _, _ string) {
+		accepted := regexp.MustCompile(`host-key=(.*)' --field-manager`).FindStringSubmatch(d.SM().Status.Message)[1]
+		d.w.StartController(sim.Flags{})
+		d.staysOut()
+		d.setKey(accepted)
+		d.AwaitLent(2 * time.Minute)
+	})
+}
+
+// records returns what the controller has stored about the host since 2.0.0.
+func (d hostFixture) records() map[string]any {
+	status := d.SM().Status
+	return map[string]any{
+		"host key": d.recordedKey(), "refusal": fmt.Sprint(status.Refusal), "suspended by": d.suspendedBy(),
+		"may write": status.HostMayWrite, "kubelet port": status.LastKubeletPort,
+	}
 }
 
 // standing returns what an upgrade must not change.

@@ -26,7 +26,7 @@ import (
 type objects map[string]*unstructured.Unstructured
 
 // eachWith runs a subtest for each fixture that has an object of a kind.
-func eachWith(t *testing.T, kind string, test func(*testing.T, objects, *v1beta1.ScheduledMachine)) {
+func eachWith(t *testing.T, kind string, test func(t *testing.T, fixture string, all objects, sm *v1beta1.ScheduledMachine)) {
 	t.Helper()
 	count := 0
 	stored.Each(t, "*/objects/*.yaml", func(t *testing.T, fixture string) {
@@ -38,7 +38,7 @@ func eachWith(t *testing.T, kind string, test func(*testing.T, objects, *v1beta1
 		}
 		if all[kind] != nil {
 			count++
-			test(t, all, decode(t, all["ScheduledMachine"]))
+			test(t, fixture, all, decode(t, all["ScheduledMachine"]))
 		}
 	})
 	require.NotZero(t, count, "no fixture has a %s", kind)
@@ -90,7 +90,7 @@ func TestIndex_ListsEveryFixture(t *testing.T) {
 }
 
 func TestScheduledMachine_SurvivesTheGoTypes(t *testing.T) {
-	eachWith(t, "ScheduledMachine", func(t *testing.T, all objects, sm *v1beta1.ScheduledMachine) {
+	eachWith(t, "ScheduledMachine", func(t *testing.T, _ string, all objects, sm *v1beta1.ScheduledMachine) {
 		requireKept(t, all["ScheduledMachine"].Object, encode(t, sm), "")
 	})
 }
@@ -100,7 +100,7 @@ func TestObjects_SurviveTheCRDs(t *testing.T) {
 	server := controlplane.ForTest(t, controlplane.Options{CRDs: []string{deploy + "/crds", deploy + "/schedules"}})
 	c, err := client.New(server.Config, client.Options{FieldValidation: metav1.FieldValidationStrict})
 	require.NoError(t, err)
-	eachWith(t, "ScheduledMachine", func(t *testing.T, all objects, _ *v1beta1.ScheduledMachine) {
+	eachWith(t, "ScheduledMachine", func(t *testing.T, _ string, all objects, _ *v1beta1.ScheduledMachine) {
 		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "stored-"}}
 		require.NoError(t, c.Create(t.Context(), namespace))
 		for kind, want := range all {

@@ -39,7 +39,7 @@ func requireSameJSON(t *testing.T, text string, parsed any, ignored ...string) {
 
 func TestHoldAnnotation_IsReadWhole(t *testing.T) {
 	count := 0
-	eachWith(t, "ScheduledMachine", func(t *testing.T, _ objects, sm *v1beta1.ScheduledMachine) {
+	eachWith(t, "ScheduledMachine", func(t *testing.T, _ string, _ objects, sm *v1beta1.ScheduledMachine) {
 		if text, held := sm.Annotations["5spot.finos.org/hold"]; held {
 			count++
 			requireSameJSON(t, text, sm.CopiedHold())
@@ -49,10 +49,13 @@ func TestHoldAnnotation_IsReadWhole(t *testing.T) {
 	require.NotZero(t, count)
 }
 
-// configBefore2 returns the configuration that releases before 2.0.0 wrote. They did not compare a plain
-// entry with a space with the command name.
-func configBefore2(sm *v1beta1.ScheduledMachine) reclaim.Config {
+// storedConfig returns the configuration that the release of a fixture wrote. Those before 2.0.0 did not
+// compare a plain entry with a space with the command name.
+func storedConfig(fixture string, sm *v1beta1.ScheduledMachine) reclaim.Config {
 	c := reclaim.ConfigFor(sm.Spec.KillIfCommands)
+	if !stored.Before2(fixture) {
+		return c
+	}
 	c.MatchCommands = slices.DeleteFunc(c.MatchCommands, func(name string) bool {
 		return strings.Contains(name, " ") && slices.Contains(c.MatchArgvSubstrings, name)
 	})
@@ -60,13 +63,13 @@ func configBefore2(sm *v1beta1.ScheduledMachine) reclaim.Config {
 }
 
 func TestMachine_StillBelongsToItsScheduledMachine(t *testing.T) {
-	eachWith(t, "Machine", func(t *testing.T, all objects, sm *v1beta1.ScheduledMachine) {
+	eachWith(t, "Machine", func(t *testing.T, fixture string, all objects, sm *v1beta1.ScheduledMachine) {
 		machine := all["Machine"]
 		node, _ := capi.NodeRef(machine)
 		require.Equal(t, cmp.Or(sm.Status.NodeRef, &v1beta1.NodeReference{}).Name, node)
 		require.Equal(t, k0smotron.UsesSystemHostname(sm), k0smotron.KeepsHostname(sm, machine))
 		if check, known := machine.GetAnnotations()[v1beta1.JoinCheckAnnotation]; known {
-			before, now := configBefore2(sm).Hash(), reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash()
+			before, now := storedConfig(fixture, sm).Hash(), reclaim.ConfigFor(sm.Spec.KillIfCommands).Hash()
 			require.Equal(t, before != now, k0smotron.JoinCheckOutdated(sm, machine))
 			require.Contains(t, check, before)
 		}
@@ -88,13 +91,13 @@ func TestMachine_StillBelongsToItsScheduledMachine(t *testing.T) {
 }
 
 func TestNodeAnnotations_AreReadWhole(t *testing.T) {
-	eachWith(t, "Node", func(t *testing.T, all objects, sm *v1beta1.ScheduledMachine) {
+	eachWith(t, "Node", func(t *testing.T, fixture string, all objects, sm *v1beta1.ScheduledMachine) {
 		annotations := all["Node"].GetAnnotations()
 		text := annotations[reclaim.AnnotationAgentState]
 		state, err := reclaim.ParseAgentState(text)
 		require.NoError(t, err)
 		requireSameJSON(t, text, state, "rung") // the former name of mode, which is only displayed
-		require.Equal(t, configBefore2(sm).Hash(), state.ConfigHash)
+		require.Equal(t, storedConfig(fixture, sm).Hash(), state.ConfigHash)
 
 		request, requested := reclaim.RequestFrom(annotations, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC))
 		require.Equal(t, sm.Status.Reclaim != nil, requested)
@@ -105,7 +108,7 @@ func TestNodeAnnotations_AreReadWhole(t *testing.T) {
 }
 
 func TestAgentConfig_HasTheValuesOfTheSpec(t *testing.T) {
-	eachWith(t, "ConfigMap", func(t *testing.T, all objects, sm *v1beta1.ScheduledMachine) {
+	eachWith(t, "ConfigMap", func(t *testing.T, fixture string, all objects, sm *v1beta1.ScheduledMachine) {
 		require.Equal(t, reclaim.ConfigMapName(sm.Status.NodeRef.Name), all["ConfigMap"].GetName())
 		text, _, err := unstructured.NestedString(all["ConfigMap"].Object, "data", reclaim.ConfigKey)
 		require.NoError(t, err)
@@ -113,7 +116,7 @@ func TestAgentConfig_HasTheValuesOfTheSpec(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		got, err := config.Read(file, func(reclaim.Config) error { return nil })
 		require.NoError(t, err)
-		require.Equal(t, configBefore2(sm), got.Config)
+		require.Equal(t, storedConfig(fixture, sm), got.Config)
 		require.Equal(t, sm.Spec.LendWhileLocked, got.LendWhileLocked)
 		require.False(t, got.Own)
 	})
@@ -127,7 +130,7 @@ func TestRefusals_AreRecognized(t *testing.T) {
 		for _, refusal := range refusals {
 			reason, _ := k0smotron.JoinRefusal(refusal.Failure)
 			require.EqualValues(t, refusal.Reason, reason)
-			if reason.NeedsPerson() {
+			if reason.NeedsPerson() && stored.Before2(fixture) { // later releases store the reason itself
 				require.Equal(t, reason, status.StoredRefusal(refusal.Message))
 			}
 		}

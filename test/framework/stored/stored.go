@@ -42,6 +42,9 @@ func Each(t *testing.T, pattern string, test func(t *testing.T, name string)) {
 	require.True(t, found, "no fixture matches %s", pattern)
 }
 
+// Before2 reports whether a fixture is that of a release before 2.0.0.
+func Before2(name string) bool { return strings.HasPrefix(name, "1.") }
+
 // Directory returns the path of testdata/stored. It does not use controlplane.Root, whose package
 // would add Kubernetes' libraries to the tests of the agent and of the host scripts.
 func Directory(t *testing.T) string {
