@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"testing"
 	"time"
@@ -139,6 +140,42 @@ func TestMachineAlone_WaitsWhileItsClusterIsPaused(t *testing.T) {
 	})
 }
 
+// Cluster API could not finish the deletion, so the host would be drained and never cleaned.
+func TestMachineAlone_WaitsWhileItsClusterIsMissing(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
+		cluster := d.w.Cluster().DeepCopy()
+		d.forceDelete()
+		require.NoError(t, d.w.Management.Delete(t.Context(), cluster))
+		d.staysLent(3 * time.Hour)
+		cluster.SetResourceVersion("")
+		require.NoError(t, d.w.Management.Create(t.Context(), cluster))
+		d.awaitOut("")
+	})
+}
+
+// The Machine is replaced during a reconcile, so that none finds its name unused.
+func TestMachineAlone_RestoredMachineGetsItsOwnHour(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
+		d.blockEvictions()
+		d.forceDelete()
+		evicting := false
+		d.w.Intercept(func(r sim.Request) sim.Answer {
+			if r.Subresource != "eviction" || evicting {
+				return sim.Answer{}
+			}
+			evicting = true
+			return sim.Answer{Delay: time.Second}
+		})
+		d.w.Await("the drain has begun", 61*time.Minute, func() bool { return evicting })
+		d.recreate(d.WorkerConfig(), d.RemoteMachine(), d.Machine())
+		d.w.Pass(time.Minute)
+		d.allowEvictions()
+		d.w.Always("the pods stay", 58*time.Minute, func() bool { return !d.machineDeleted() && d.Containers() == d.Capacity })
+		d.w.Pass(2 * time.Minute)
+		d.awaitOut("")
+	})
+}
+
 func TestMachineAlone_IsAdoptedAfterASlowRestore(t *testing.T) {
 	eachLent(t, "", map[string]time.Duration{"within the hour": 50 * time.Minute, "during the drain": 62 * time.Minute},
 		func(t *testing.T, d hostFixture, delay time.Duration) {
@@ -193,6 +230,25 @@ func TestStuckDeletion_DeletesTheNodeSoThatTheGuardCleansTheHost(t *testing.T) {
 		require.Empty(t, last.Status.VolumesInUse)
 		d.await("the host is clean", d.Clean)
 		d.awaitCondition("ShuttingDown=True/InfrastructureStuck", "")
+	})
+}
+
+func TestStuckDeletion_KeepsTheNodeDuringAPause(t *testing.T) {
+	eachLent(t, specNoGrace, map[string]func(d hostFixture, paused bool){
+		"of the Cluster": func(d hostFixture, paused bool) {
+			d.patch(d.w.Management, d.w.Cluster(), fmt.Sprintf(`{"spec":{"paused":%t}}`, paused))
+		},
+		"of the ScheduledMachine": func(d hostFixture, paused bool) {
+			d.annotate(d.SM(), "cluster.x-k8s.io/paused", map[bool]string{true: `""`, false: "null"}[paused])
+		},
+	}, func(_ *testing.T, d hostFixture, pause func(hostFixture, bool)) {
+		d.blockCleanUp()
+		d.spec(specClosed)
+		d.await("the RemoteMachine is deleted", func() bool { return d.RemoteMachine().GetDeletionTimestamp() != nil })
+		pause(d, true)
+		d.w.Always("the Node stays", 30*time.Minute, func() bool { return !d.nodeGone() })
+		pause(d, false)
+		d.await("the Node is gone", d.nodeGone)
 	})
 }
 
