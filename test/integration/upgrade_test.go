@@ -114,13 +114,13 @@ func (e *upgrade) lend(t *testing.T, count int) (machines []*v1beta1.ScheduledMa
 	return machines
 }
 
-// lendServer lends a tainted machine without killIfCommands. The function that it returns checks that
+// lendServer lends a tainted machine without an owner. The function that it returns checks that
 // the server still has its Machine, its pods and its taint, and that the controller owns the taint.
 func (e *upgrade) lendServer(t *testing.T) (requireKept func()) {
 	t.Helper()
 	e.hosts++
 	sm := testenv.ScheduledMachine(fmt.Sprint("upgraded-", e.hosts), fmt.Sprint("127.1.0.", e.hosts))
-	sm.Spec.GracefulShutdownTimeout = "0s"
+	sm.Spec.GracefulShutdownTimeout, sm.Spec.HostPriority = "0s", v1beta1.HostPriorityNormal
 	sm.Spec.NodeTaints = []v1beta1.NodeTaint{{Key: "batch", Effect: corev1.TaintEffectNoSchedule}}
 	tainted := func() bool {
 		return slices.Contains(childNode(t, shared, sm.Name).Spec.Taints, corev1.Taint{Key: "batch", Effect: corev1.TaintEffectNoSchedule})
