@@ -39,6 +39,18 @@ func TestExamples_ListProgramsWithoutWarnings(t *testing.T) {
 		assert.Empty(t, reclaim.ConfigFor(entries).BroadSubstrings(), path)
 		for _, entry := range entries {
 			assert.Empty(t, reclaim.Doubt(entry), path)
+			assert.NoError(t, reclaim.CheckEntry(entry), path)
+		}
+	}
+}
+
+func TestMatching_RecommendsOnlyValidEntries(t *testing.T) {
+	table, _, _ := strings.Cut(read(t, "reference/matching.md"), "## Test a list")
+	entries := submatches("`([^`]+)`", strings.Join(submatches(`(?m)^(\|.*)$`, table), "\n"))
+	require.Greater(t, len(entries), 30)
+	for _, entry := range entries {
+		if entry != "/" {
+			assert.NoError(t, reclaim.CheckEntry(entry))
 		}
 	}
 }

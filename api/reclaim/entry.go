@@ -81,8 +81,8 @@ func splitEntry(entry string) (command, substring string) {
 }
 
 // CheckEntry returns why an entry of spec.killIfCommands cannot match the owner's program, or nil. The
-// error names the entry and the remedy.
-func CheckEntry(entry string) error { return cmp.Or(checkUsable(entry), CheckLiteral(entry)) }
+// error names the entry and the remedy. It is the one rule of the controller and the kubectl plugin.
+func CheckEntry(entry string) error { return cmp.Or(checkUsable(entry), checkLiteral(entry)) }
 
 // checkUsable returns why ConfigFor skips an entry, or nil.
 func checkUsable(entry string) error {
@@ -188,7 +188,7 @@ func Doubt(entry string) string {
 	case command == "", strings.Contains(command, " ") && substring != "":
 		doubt = doubtSubstring(substring)
 	case isCommandLine(command):
-		doubt = "is compared with the name of a program, without arguments; remove comm: to search the command line"
+		doubt = doubtArguments
 	}
 	if doubt == "" {
 		return ""

@@ -8,12 +8,18 @@ import (
 
 func TestCheckEntry_RefusesPatternsAndListsButConfigForKeepsThem(t *testing.T) {
 	for want, entries := range map[string][]string{
-		"is a pattern": {"idea*", "*.blend", "idea?", "a|b", "comm:a|b", "comm:studio*", `"idea*"`, "^idea", "code$", "idea.+", "[Ss]team", "[idea", "steam]", "java .*Main"},
-		"is a list":    {"idea,steam", "idea, steam", "idea;steam", "idea,", "comm:idea,comm:code", "[idea, steam]", "- idea", "Cut Studio, idea", "a-b,c", "[idea steam]", "comm:idea comm:code", "idea, java -jar"},
+		"is a pattern": {"idea*", "*.blend", "idea?", "a|b", "comm:a|b", "comm:studio*", `"idea*"`, "^idea", "code$", "idea.+", "[Ss]team", "[idea", "steam]", "java .*Main",
+			"/opt/idea-*/bin/idea", "/opt/*/bin/idea", "/opt/idea-*", "/opt/idea/.*", "/opt/idea-202?/", "^/usr/bin/code$", "^/usr/bin/code", "'/bin/code$'",
+			"/usr/bin/idea|/usr/bin/code", "/opt/{idea,code}/", "java -jar /opt/app-*/app.jar", `C:\Games\*\game.exe`},
+		"home directory":    {"~/bin/idea", "~dev/bin/idea", "$HOME/bin/idea", "${HOME}/bin/idea", "python3 ~/train.py"},
+		"have no operators": {"name:idea", "Name: idea", "exe:/usr/bin/idea", "comm=idea", "!idea"},
+		"without arguments": {"comm:java -jar", "comm:code --wait"},
+		"is a list": {"idea,steam", "idea, steam", "idea;steam", "idea,", "comm:idea,comm:code", "[idea, steam]", "- idea", "Cut Studio, idea", "a-b,c", "[idea steam]", "comm:idea comm:code", "idea, java -jar",
+			"/usr/bin/idea, /usr/bin/code", "- /opt/idea/", "/opt/idea/,comm:code"},
 	} {
 		for _, entry := range entries {
 			require.ErrorContains(t, CheckEntry(entry), want, entry)
-			require.Equal(t, CheckEntry(entry), CheckLiteral(entry))
+			require.Equal(t, CheckEntry(entry), checkLiteral(entry))
 			require.False(t, ConfigFor([]string{entry}).Inert(), entry)
 		}
 	}
@@ -23,6 +29,8 @@ func TestCheckEntry_AcceptsPunctuationOfRealProcesses(t *testing.T) {
 	for _, entry := range []string{
 		"/opt/app/lib/*", "/a,/b", "g++", "(sd-pam)", "App$Main", "--features=a,b", "-Wl,-z", "gcc -Wl,-z", "SteamLaunch AppId=1,2",
 		"gunicorn: worker [shop]", `\Program Files (x86)\`, `C:\Games\[GOG]\game.exe`, "comm:tmux: server", "Cut - Studio",
+		"lib/*:conf", "-cp /opt/app/lib/* org.example.Main", "app/a.jar:*", `C:\app\lib\*;conf`, `\\?\C:\game.exe`, `C:\PROGRA~1\game.exe`, "/games/[GOG]/",
+		"/games/Papers, Please/", "https://example.org/app?id", "--include=src/*.c", "=/opt/idea", "/opt/app~/", "comm:Cut - Studio", "comm:Isolated Web Content",
 	} {
 		require.NoError(t, CheckEntry(entry))
 	}

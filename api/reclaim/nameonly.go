@@ -36,8 +36,9 @@ var foreignSyntax = regexp.MustCompile(`(?i)^[=!^]|\$$|^comm[= ]|^(cmd|command|e
 
 // Warnings about syntax that an entry does not have.
 const (
-	doubtForeign = "is taken literally, because entries have no operators or patterns; to match the command name only, write comm:NAME"
-	doubtPrefix  = "comm: only works in spec.killIfCommands; in this file, put the name alone into " + keyCommands
+	doubtForeign   = "is taken literally, because entries have no operators or patterns; to match the command name only, write comm:NAME"
+	doubtArguments = "is compared with the name of a program, without arguments; remove comm: to search the command line"
+	doubtPrefix    = "comm: only works in spec.killIfCommands; in this file, put the name alone into " + keyCommands
 )
 
 // Entries returns the entries of both lists, in the form in which the reason of a request names

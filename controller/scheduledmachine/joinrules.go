@@ -56,13 +56,14 @@ func (s *scope) joinBan() ban {
 	return ban{}
 }
 
-// describeBadEntry returns the message about the first pattern or list in spec.killIfCommands, or "".
+// describeBadEntry returns the message about the first entry of spec.killIfCommands that cannot
+// match, or "".
 func (s *scope) describeBadEntry() string {
 	if s.isRunningLoan() {
 		return ""
 	}
 	for i, entry := range s.sm.Spec.KillIfCommands {
-		if err := reclaim.CheckLiteral(entry); err != nil {
+		if err := reclaim.CheckEntry(entry); err != nil {
 			return fmt.Sprintf("The owner's program would not reclaim the machine: spec.killIfCommands[%d]: %v", i, err)
 		}
 	}

@@ -35,12 +35,24 @@ func TestBadEntry_ALentMachineKeepsItsListAndCanLeave(t *testing.T) {
 		"kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1beta1.PhaseTerminated) },
 		"deletion":    func(d hostFixture) { d.delete(); d.awaitOut("") },
 	}, func(t *testing.T, d hostFixture, end func(hostFixture)) {
-		d.spec(specPattern)
+		d.spec(`"killIfCommands":["idea","studio*","comm:/usr/bin/code","~/bin/zed"]`)
 		d.awaitCondition("AgentReady=False/InvalidEntry", "studio*")
 		d.w.Pass(time.Hour)
 		d.staysIn()
 		require.Equal(t, 1, d.Joins())
 		require.Contains(t, d.AgentConfig().Data[reclaim.ConfigKey], "studio*")
+		require.Contains(t, d.AgentConfig().Data[reclaim.ConfigKey], "~/bin/zed")
+		end(d)
+	})
+}
+
+func TestBadEntry_OneThatTheAgentWouldNotGetKeepsTheMachineOut(t *testing.T) {
+	each(t, map[string]func(hostFixture){
+		"disabled":    func(d hostFixture) { d.spec(specDisabled); d.awaitOut(v1beta1.PhaseDisabled) },
+		"kill switch": func(d hostFixture) { d.spec(specKill); d.awaitOut(v1beta1.PhaseTerminated) },
+		"deletion":    func(d hostFixture) { d.delete(); d.awaitOut("") },
+	}, func(_ *testing.T, d hostFixture, _ string, end func(hostFixture)) {
+		d.add(`"killIfCommands":["idea","comm:/usr/bin/code"]`).awaitKeptOut(v1beta1.ReasonInvalidEntry, `spec.killIfCommands[1]: "comm:/usr/bin/code"`)
 		end(d)
 	})
 }

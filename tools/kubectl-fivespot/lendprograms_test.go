@@ -69,13 +69,24 @@ func TestLend_WarnsOfLostEntries(t *testing.T) {
 		},
 		"is treated as one program; if these are several programs": {
 			"steam com.intellij.idea.Main", "com.intellij.idea.Main /reaper SteamLaunch",
-			"/reaper SteamLaunch comm:idea", "/opt/matlab/ steam", "steam /opt/matlab/", "/opt/idea blender",
+			"/opt/matlab/ steam", "steam /opt/matlab/", "/opt/idea blender",
 		},
 	} {
 		for _, value := range values {
 			_, notes := lentPrograms(t, "--programs", value)
 			require.Contains(t, notes, warning, value)
 		}
+	}
+}
+
+func TestLend_RefusesPathsAndPrefixesThatCannotMatch(t *testing.T) {
+	for _, entry := range []string{
+		"comm:/usr/bin/idea", "~/bin/idea", "/opt/idea-*/bin/idea", "^/usr/bin/code$", "/usr/bin/idea|/usr/bin/code", "name:idea", "comm:java -jar",
+		"/reaper SteamLaunch comm:idea",
+	} {
+		manifest, notes := lendOffline(t, "--programs=comm:code,"+entry)
+		require.Empty(t, manifest, entry)
+		require.Contains(t, notes, `the program "`+entry)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // the host joins.
 func mistakes(sm *machine) (found []Finding) {
 	for _, entry := range sm.Spec.KillIfCommands {
-		if err := reclaim.CheckLiteral(entry); err != nil {
+		if err := reclaim.CheckEntry(entry); err != nil {
 			found = append(found, failure("spec.killIfCommands: "+printable(err.Error()), "correct the entry; until then, the machine does not join")...)
 		}
 	}

@@ -82,3 +82,10 @@ func TestMistakes_NamesBadEntriesAndHostKeys(t *testing.T) {
 		require.Contains(t, fmt.Sprint(found), tt.want)
 	}
 }
+
+func TestMistakes_NameEveryEntryThatCannotMatch(t *testing.T) {
+	for entry, fails := range map[string]bool{"comm:/usr/bin/idea": true, "~/bin/idea": true, "kubelet": true, "/opt/app/lib/*": false} {
+		sm := &machine{Spec: v1beta1.ScheduledMachineSpec{KillIfCommands: []string{"comm:code", entry}}}
+		require.Equal(t, fails, len(mistakes(sm)) == 1, entry)
+	}
+}
