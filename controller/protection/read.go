@@ -9,11 +9,10 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
 // Policy names a ValidatingAdmissionPolicy, and the binding that makes it deny requests.
@@ -28,8 +27,7 @@ func Policies() []Policy {
 	}
 }
 
-// read asks the API server, because a watch would need more permissions. It looks for kube-router only
-// in kube-system, because a tenant can create a DaemonSet with that name elsewhere.
+// read asks the API server, because a watch would need more permissions.
 func read(ctx context.Context, c client.Reader) Child {
 	policies := Policies()
 	errs := make([]error, len(policies))
@@ -37,10 +35,28 @@ func read(ctx context.Context, c client.Reader) Child {
 	for i, policy := range policies {
 		group.Go(func() { errs[i] = policy.verify(ctx, c) })
 	}
-	var daemonSets appsv1.DaemonSetList
-	err := c.List(ctx, &daemonSets, client.InNamespace(metav1.NamespaceSystem))
+	network, err := ReadNetwork(ctx, clientLister{c})
 	group.Wait()
-	return Child{PolicyErr: mostCertain(errs), Router: k0smotron.RouterOf(daemonSets.Items), RouterErr: err}
+	return Child{PolicyErr: mostCertain(errs), PodNetwork: network, RouterErr: err}
+}
+
+// clientLister is the Lister of the controller.
+type clientLister struct{ client.Reader }
+
+func (c clientLister) Namespaces(ctx context.Context, labelSelector string) ([]corev1.Namespace, error) {
+	selector, err := labels.Parse(labelSelector)
+	if err != nil {
+		return nil, err
+	}
+	var list corev1.NamespaceList
+	err = c.List(ctx, &list, client.MatchingLabelsSelector{Selector: selector})
+	return list.Items, err
+}
+
+func (c clientLister) DaemonSets(ctx context.Context, namespace string) ([]appsv1.DaemonSet, error) {
+	var list appsv1.DaemonSetList
+	err := c.List(ctx, &list, client.InNamespace(namespace))
+	return list.Items, err
 }
 
 func (p Policy) verify(ctx context.Context, c client.Reader) error {

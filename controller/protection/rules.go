@@ -27,8 +27,8 @@ type Gap struct {
 type Child struct {
 	// PolicyErr is nil if all Policies are enforced. It wraps ErrNotEnforced if one is not.
 	PolicyErr error
-	// Router is valid if RouterErr is nil.
-	Router    k0smotron.Router
+	// PodNetwork and RouterErr are the results of ReadNetwork.
+	PodNetwork
 	RouterErr error
 }
 
@@ -53,7 +53,7 @@ func Check(sm *v1beta1.ScheduledMachine, child Child) *Gap {
 	if !DependsOnChild(sm) {
 		return Provider(sm)
 	}
-	policies, network := podSecurity(child.PolicyErr), Network(sm, child.Router, child.RouterErr)
+	policies, network := podSecurity(child.PolicyErr), Network(sm, child.PodNetwork, child.RouterErr)
 	if policies != nil && policies.Reason != "" {
 		return policies
 	}
@@ -72,30 +72,58 @@ func Provider(sm *v1beta1.ScheduledMachine) *Gap {
 	}
 }
 
-// Network returns a gap if the pods' firewall would filter nothing. err is that of reading router.
-func Network(sm *v1beta1.ScheduledMachine, router k0smotron.Router, err error) *Gap {
+// Remedies for a pod network that the firewall does not cover.
+const (
+	waysOut = "set spec.hostNetworking to Dedicated, or spec.hostIsolation to Files, which leaves the owner's networks open to pods"
+	// Cilium runs helpers on the host, from an overlay that only Mounts has.
+	ciliumWayOut = "set spec.hostIsolation to Mounts, which leaves the owner's files open to pods, and the owner's networks too " +
+		"unless spec.hostNetworking is Dedicated; Cilium is untested, and cannot start with Files or Full"
+	declare = "set the annotation " + v1beta1.KubeRouterAnnotation + " to ipv4, ipv6 or dual-stack"
+)
+
+// Network returns a gap if the pods' firewall would not hold. network and err are the results of
+// ReadNetwork. What the DaemonSets show overrules the annotation.
+func Network(sm *v1beta1.ScheduledMachine, network PodNetwork, err error) *Gap {
 	if !sm.Spec.HasOwner() || !k0smotron.FiltersPods(sm) {
 		return nil
 	}
-	const waysOut = "set spec.hostNetworking to Dedicated, or spec.hostIsolation to Files, which leaves the owner's networks open to pods"
-	const declare = "set the annotation " + v1beta1.KubeRouterAnnotation + " to ipv4, ipv6 or dual-stack"
-	switch {
-	case err != nil && !apierrors.IsForbidden(err):
-		return unverified(err) // the DaemonSets overrule the annotation
-	case router == k0smotron.RouterRunsNetwork, router == k0smotron.RouterNotSeen && k0smotron.DeclaresRouter(sm):
-		return nil
+	if err != nil && !apierrors.IsForbidden(err) {
+		return unverified(err)
+	}
+	switch gap := network.gap(); {
+	case gap != nil, k0smotron.DeclaresRouter(sm):
+		return gap
 	case err != nil:
-		return &Gap{
-			Reason: v1beta1.ReasonNoIsolation,
-			Cause:  "hostIsolation Full needs kube-router, and the child cluster's kubeconfig may not list DaemonSets",
-			Remedy: "if the cluster runs kube-router, grant that permission or " + declare + "; otherwise " + waysOut,
+		kind := "DaemonSets"
+		if errors.Is(err, errNamespaces) {
+			kind = "namespaces"
 		}
+		return needsRouter(", and the child cluster's kubeconfig may not list "+kind,
+			"if kube-router is the cluster's only network plugin, grant that permission for the whole cluster or "+declare+"; otherwise "+waysOut)
+	case network.Router == k0smotron.RouterNotSeen:
+		return needsRouter(" as the child cluster's network plugin", waysOut+"; if kube-router runs outside kube-system, "+declare)
 	}
-	gap := &Gap{Reason: v1beta1.ReasonNoIsolation, Cause: "hostIsolation Full needs kube-router as the child cluster's network plugin", Remedy: waysOut}
-	if router == k0smotron.RouterNotSeen {
-		gap.Remedy += "; if kube-router runs outside kube-system, " + declare
+	return nil
+}
+
+// gap returns the gap that the DaemonSets prove, or nil.
+func (n PodNetwork) gap() *Gap {
+	const only = " as the child cluster's only network plugin, but the cluster has "
+	switch {
+	case n.Plugin == k0smotron.PluginCilium:
+		return needsRouter(only+string(n.Plugin), ciliumWayOut)
+	case n.Plugin != "":
+		return needsRouter(only+string(n.Plugin), waysOut)
+	case n.Router == k0smotron.RouterBesidePlugin:
+		return needsRouter(" as the child cluster's network plugin", waysOut)
+	case n.NoEgress:
+		return needsRouter(" to masquerade the traffic of pods, but its --enable-pod-egress is not true", "remove that flag from kube-router, or "+waysOut)
 	}
-	return gap
+	return nil
+}
+
+func needsRouter(cause, remedy string) *Gap {
+	return &Gap{Reason: v1beta1.ReasonNoIsolation, Cause: "hostIsolation Full needs kube-router" + cause, Remedy: remedy}
 }
 
 func podSecurity(err error) *Gap {

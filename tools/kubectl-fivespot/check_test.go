@@ -37,6 +37,7 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 		{"few rights", kubeconfigHasFewRights},
 		{"aggregated API", aggregatedAPIFails},
 		{"the Secret of a RemoteMachine", remoteMachineKeepsItsSecret},
+		{"a second network plugin", secondPluginRuns},
 		{"unusable Secrets", secretsAreUnusable},
 		{"the child's manifests", childLacksItsManifests},
 		{"server certificate", serverCertificateHasExpired},

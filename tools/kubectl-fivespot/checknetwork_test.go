@@ -30,3 +30,14 @@ func movesFromThePastedScript(t *testing.T, i *installation) {
 	i.finds(t, `warning isolation: the lent host lacks spec.hostNetworking, .*`)
 	kubectl(t, i.Management, fmt.Sprintf(spec, "null", "null"))
 }
+
+func secondPluginRuns(t *testing.T, i *installation) {
+	const flannel = "apiVersion: apps/v1, kind: DaemonSet, metadata: {namespace: flannel, name: net}, spec: {selector: {matchLabels: {app: f}}, " +
+		"template: {metadata: {labels: {app: f}}, spec: {containers: [{name: kube-flannel, image: none}]}}}"
+	kubectl(t, i.Child, "create namespace flannel", "label namespace flannel pod-security.kubernetes.io/enforce=baseline")
+	put(t, i.ChildAdmin, flannel)
+	i.finds(t)
+	kubectl(t, i.Child, "label namespace flannel pod-security.kubernetes.io/enforce- 5spot.finos.org/host-access=allowed")
+	i.finds(t, `error firewall: cannot join: .* only network plugin, but the cluster has Flannel \(flannel/net\) \[ws-1 ws-2\] => set spec.hostNetworking .*`)
+	remove(t, i.ChildAdmin, flannel)
+}

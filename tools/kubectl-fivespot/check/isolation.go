@@ -3,7 +3,10 @@ package check
 import (
 	"context"
 	"slices"
+	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -31,21 +34,38 @@ func (c *Checker) podNetwork(ctx context.Context, child cluster, machines []*mac
 	if !slices.ContainsFunc(machines, k0smotron.FiltersPods) {
 		return nil
 	}
-	router := k0smotron.RouterNotSeen
-	list, err := child.api.AppsV1().DaemonSets(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{})
-	if err == nil {
-		router = k0smotron.RouterOf(list.Items)
-	}
+	network, err := protection.ReadNetwork(ctx, child)
 	for _, sm := range machines {
-		switch gap := protection.Network(sm, router, err); {
+		switch gap := protection.Network(sm, network, err); {
 		case gap == nil:
 		case gap.Reason == "":
 			return child.unchecked("DaemonSets", err)
 		default:
+			if namespace, name, named := strings.Cut(network.DaemonSet, "/"); named {
+				gap.Cause += " (" + word(namespace) + "/" + word(name) + ")"
+			}
 			found = append(found, about(keepsOut(gap), c.name(sm.Namespace, sm.Name))...)
 		}
 	}
 	return found
+}
+
+// Namespaces implements protection.Lister.
+func (c cluster) Namespaces(ctx context.Context, labelSelector string) ([]corev1.Namespace, error) {
+	list, err := c.api.CoreV1().Namespaces().List(ctx, metav1.ListOptions{LabelSelector: labelSelector})
+	if err != nil {
+		return nil, err
+	}
+	return list.Items, nil
+}
+
+// DaemonSets implements protection.Lister.
+func (c cluster) DaemonSets(ctx context.Context, namespace string) ([]appsv1.DaemonSet, error) {
+	list, err := c.api.AppsV1().DaemonSets(namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil, err
+	}
+	return list.Items, nil
 }
 
 // keepsOut returns the finding for a gap that prevents joins.

@@ -7,15 +7,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
+	"5spot.finos.org/node-reclaim/controller/protection"
 )
 
 // The rules of deploy/admission/pod-security for an object that is created again. A test compares
 // them with the policies.
 
 const (
-	hostAccessLabel = "5spot.finos.org/host-access"
-	hostAccess      = hostAccessLabel + "=allowed"
-	baseline        = reclaim.PodSecurityLabel + "=baseline"
+	hostAccess = protection.HostAccessLabel + "=allowed"
+	baseline   = reclaim.PodSecurityLabel + "=baseline"
 )
 
 // refusal is what the policies refuse, as part of a message.
@@ -39,11 +39,11 @@ type access struct {
 }
 
 func accessOf(namespace *corev1.Namespace) access {
-	if slices.Contains([]string{"kube-system", "k0s-system", reclaim.Namespace}, namespace.Name) {
+	if slices.Contains(protection.SystemNamespaces(), namespace.Name) {
 		return access{exempt: true}
 	}
 	level := namespace.Labels[reclaim.PodSecurityLabel]
-	return access{exempt: namespace.Labels[hostAccessLabel] == "allowed", hasLevel: level == "baseline" || level == "restricted"}
+	return access{exempt: namespace.Labels[protection.HostAccessLabel] == "allowed", hasLevel: level == "baseline" || level == "restricted"}
 }
 
 // ofService returns the refusals of a stored Service, whose node ports are allocated.

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/controller/protection"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 )
 
@@ -114,7 +115,7 @@ func TestRefused_AgreesWithThePolicies(t *testing.T) {
 		"unlabelled": {"a=b", allPods + volumes + services},
 		"privileged": {"pod-security.kubernetes.io/enforce=privileged", allPods + volumes + services},
 		"baseline":   {baseline, volumes + services},
-		"misspelt":   {baseline + " " + hostAccessLabel + "=true", volumes + services},
+		"misspelt":   {baseline + " " + protection.HostAccessLabel + "=true", volumes + services},
 		"both":       {baseline + " " + hostAccess, "service/external"},
 		"exempt":     {hostAccess, ""},
 		"k0s-system": {baseline, ""}, "5spot-system": {"a=b", ""}, "kube-system": {"a=b", ""},
