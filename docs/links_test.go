@@ -31,15 +31,17 @@ func TestIndex_ListsEveryPage(t *testing.T) {
 	}
 }
 
-// Messages, alerts and manifests send users to pages of the manual.
+// Messages, alerts and manifests send users to pages of the manual, and to other files.
 func TestPrintedPaths_Resolve(t *testing.T) {
 	const printedPath = `(?:^|[^/\w]|\\n)((?:docs/[\w/-]+|SECURITY|CONTRIBUTING|CHANGELOG)\.md(?:#[\w-]+)?)`
+	const otherFile = `(?:^|[^/\w.$}-])((?:deploy|hack|tools)/[\w./-]*\w)`
 	count, known := 0, anchorCache{}
 	check := func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
-		for _, target := range submatches(printedPath, readWhole(t, path)) {
+		text := readWhole(t, path)
+		for _, target := range append(submatches(printedPath, text), submatches(otherFile, text)...) {
 			count++
 			known.check(t, path, filepath.Join("..", target))
 		}

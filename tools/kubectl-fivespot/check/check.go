@@ -122,7 +122,8 @@ func kubernetesVersion(ctx context.Context, api kubernetes.Interface) ([]Finding
 		return nil, err
 	}
 	if found.LessThan(version.MajorMinor(1, 30)) {
-		return warning("Kubernetes "+found.String()+" has no admission policies", "upgrade to 1.30, or see docs/guides/versions.md"), nil
+		return warning("Kubernetes "+found.String()+" is not supported, because it has no admission policies",
+			"upgrade to 1.30 or later; see docs/guides/versions.md#supported-versions"), nil
 	}
 	return ok("Kubernetes " + found.String()), nil
 }

@@ -66,7 +66,7 @@ func (c *Checker) crd(ctx context.Context, served bool) (_ []Finding, installed 
 	for _, entry := range versions {
 		version, _ := entry.(map[string]any)
 		if _, found, _ := unstructured.NestedFieldNoCopy(version, "schema", "openAPIV3Schema", "properties", "spec", "properties", "afterReclaim"); !found {
-			return warning("the CRD belongs to FINOS' Rust implementation of 5-Spot", "follow docs/guides/versions.md before you install"), false
+			return warning("the CRD belongs to FINOS' Rust implementation of 5-Spot", "follow docs/guides/versions.md#migrate-from-the-rust-version before you install"), false
 		}
 		names = append(names, fmt.Sprint(version["name"]))
 	}
