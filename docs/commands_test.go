@@ -47,6 +47,18 @@ func TestCommands_SurviveFlux(t *testing.T) {
 	require.Greater(t, commands, 10)
 }
 
+// On a computer in UTC, lend needs --timezone unless it copies a template.
+func TestCommands_GiveANewMachineATimeZone(t *testing.T) {
+	commands := 0
+	for _, file := range filesWithCommands(t) {
+		for _, command := range submatches(`(kubectl fivespot lend .*--address.*)`, strings.ReplaceAll(readWhole(t, file), "\\\n", "")) {
+			commands++
+			assert.Regexp(t, "--timezone ZONE|--like ", command, file)
+		}
+	}
+	require.Greater(t, commands, 3)
+}
+
 // Argo CD resets an owner's setting unless its path is listed. A rule by field manager is no
 // substitute, and also hides changes in Git.
 func TestArgoCD_IgnoresTheRuntimeFields(t *testing.T) {

@@ -25,7 +25,8 @@ func (s *topology) readManual() manual {
 	reclaim, removal := tutorial("5. Reclaim it", 2), s.blocks("guides/install.md", "Remove it again", 4)
 	return manual{
 		build: tutorial("1. Build it", 1)[0], createCluster: tutorial("2. Create a child cluster", 1)[0],
-		install: tutorial("3. Install 5-Spot", 1)[0], lend: tutorial("4. Lend the workstation", 1)[0],
+		install:      tutorial("3. Install 5-Spot", 1)[0],
+		lend:         strings.Replace(tutorial("4. Lend the workstation", 1)[0], "--timezone ZONE", "--timezone Europe/Zurich", 1),
 		startProgram: reclaim[0], afterReclaim: reclaim[1],
 		endTrial:       tutorial("6. Continue, or clean up", 3)[2],
 		addWorker:      s.blocks("guides/workloads.md", "A worker that is never lent", 1)[0],

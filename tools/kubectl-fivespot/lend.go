@@ -120,15 +120,14 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 	if cmd.Flags().Changed("lend-while-locked") { // false also replaces the model's value
 		err = model.LendWhileLocked(o.whileLocked, o.like != "")
 	}
-	zone, _ := localZone()
-	zoneIsLocal, zoneErr := model.DefaultZone(zone)
-	if err := cmp.Or(err, zoneErr, model.Use(o.sources)); err != nil {
+	if err := cmp.Or(err, model.Use(o.sources)); err != nil {
 		return nil, err
 	}
-	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts, zoneIsLocal), wakeNotes(found.Hosts),
+	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts, model), wakeNotes(found.Hosts),
 		o.returnNotes(model, returnAfter), o.programNotes(), o.commentNotes(), o.versionNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
-	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), until)
+	zone, _ := localZone()
+	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), zone, until)
 }
 
 // create validates all machines, then creates them. It returns those for which it succeeded.
@@ -183,17 +182,18 @@ func (p *plugin) writeLent(to io.Writer, o *lendOptions, lent []*lend.Machine, u
 	if o.dryRun != "none" {
 		heading += " (DRY RUN)"
 	}
-	if err := p.screen.notes(to, heading, notes); err != nil || defaults == "" {
+	summary := strings.TrimSpace(defaults + " " + describeZones(lent))
+	if err := p.screen.notes(to, heading, notes); err != nil || summary == "" {
 		return err
 	}
 	fmt.Fprintln(to)
-	p.screen.wrap(to, "", defaults)
+	p.screen.wrap(to, "", summary)
 	return nil
 }
 
 // describeDefaults returns the hours and programs of a machine that was created without --like.
 func describeDefaults(sm *v1beta1.ScheduledMachine) string {
-	hours := "every night from 19:00 to 7:00 and at weekends (" + sm.Spec.Schedule.Timezone + ")"
+	hours := "every night from 19:00 to 7:00 and at weekends"
 	if sm.Spec.Schedule.IsEmpty() {
 		hours = "only this once, and has no weekly hours"
 	}
@@ -203,6 +203,9 @@ func describeDefaults(sm *v1beta1.ScheduledMachine) string {
 
 func (p *plugin) outcome(sm *v1beta1.ScheduledMachine, existed bool, until time.Time) string {
 	if existed && until.IsZero() {
+		if sm.Spec.Schedule.IsEmpty() {
+			return "unchanged, because it exists; it has no hours, so give --for, or add spec.schedule.windows: see docs/start/tutorial.md#6-continue-or-clean-up"
+		}
 		return "unchanged, because it exists"
 	}
 	verb := "created"

@@ -85,7 +85,7 @@ func TestLend_CopiesModelWithoutItsState(t *testing.T) {
 	out, err := runOn(t, 80, api, "lend", "--from", file(t, hosts), "--like=ws-1")
 	require.NoError(t, err)
 	require.Regexp(t, `199 +created; joins 2026-12-17 19:00.*\n1 +unchanged`, out)
-	requireFits(t, out, 3)
+	requireFits(t, out, 5) // with the time zone
 	sm := stored(t, api, "ws-7")
 	require.Empty(t, sm.Labels)
 	require.Empty(t, sm.Annotations)

@@ -55,7 +55,7 @@ An inventory is a CSV file with the columns name and address, and optionally
 port, ssh-user, ssh-key, ssh-secret, timezone, labels, mac-address and
 wake-address.`,
 		Example: `  kubectl fivespot lend ws-1 --address ws-1.example.org --ssh-key key \
-    --programs comm:idea,comm:fsnotifier --for 1h
+    --programs comm:idea,comm:fsnotifier --timezone ZONE --for 1h
   kubectl fivespot lend --from hosts.csv --like ws-1 --dry-run=client -o yaml`,
 		ValidArgsFunction: completeWith(p.machineNames),
 		RunE:              func(cmd *cobra.Command, names []string) error { return p.lend(cmd, o, names) },
@@ -73,7 +73,7 @@ func (o *lendOptions) addFlags(command *cobra.Command) {
 		inventory.User:      "SSH user. A user other than root needs passwordless sudo",
 		inventory.KeyFile:   "Path to the private key, which is stored in the Secret NAME-ssh",
 		inventory.KeySecret: "Existing Secret with the private key",
-		inventory.Timezone:  "Time zone of the schedule (default: the template's, or yours)",
+		inventory.Timezone:  "Time zone of the schedule (default: the template's, or yours unless that is UTC)",
 		inventory.Labels:    "Labels, for example floor=2,team=a",
 
 		inventory.MAC:         "MAC address of the wired network card, for Wake-on-LAN",

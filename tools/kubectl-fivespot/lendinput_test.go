@@ -156,16 +156,18 @@ func TestLend_KeepsShellSyntaxOutOfAProvisionJob(t *testing.T) {
 	}
 }
 
-func TestLend_UsesLocalZoneOrWarns(t *testing.T) {
+func TestLend_UsesLocalZoneOrRefuses(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "localtime")
 	require.NoError(t, os.Symlink("../usr/share/zoneinfo/posix/Asia/Tokyo", link))
 	for zone, known := range map[string]bool{
 		"Asia/Tokyo": true, ":Asia/Tokyo": true, "/usr/share/zoneinfo/Asia/Tokyo": true, ":" + link: true,
 		"JST-9": false, "Local": false, file(t, "a copy"): false,
+		"UTC": false, "Etc/UTC": false, "/usr/share/zoneinfo/Etc/UCT": false, "Etc/GMT": false,
 	} {
 		t.Setenv("TZ", zone)
 		manifest, notes := dryRun(t, twoHosts, "--ssh-secret=k")
 		require.Equal(t, !known, strings.Contains(notes, "give --timezone"), zone)
+		require.Equal(t, !known, manifest == "", zone)
 		if known {
 			require.Contains(t, manifest, "timezone: Asia/Tokyo", zone)
 		}

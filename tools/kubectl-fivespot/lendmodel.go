@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -13,7 +12,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"5spot.finos.org/node-reclaim/controller/schedule"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/inventory"
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
@@ -52,8 +50,8 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 	return model, model.Discover(ctx, m, m.namespace)
 }
 
-// checkNew returns an error if a new machine would have no list of programs, or would never be lent.
-// Existing machines keep their spec, so they need neither.
+// checkNew returns an error if a new machine would have no list of programs, no time zone or no hours.
+// Existing machines keep their spec, so they need none of these.
 func (o *lendOptions) checkNew(machines []*lend.Machine) error {
 	i := slices.IndexFunc(machines, func(m *lend.Machine) bool { return !m.Exists })
 	if i < 0 {
@@ -66,7 +64,7 @@ func (o *lendOptions) checkNew(machines []*lend.Machine) error {
 	if sm, err := machines[i].Typed(); err == nil && sm.Spec.Schedule.IsEmpty() && o.duration == "" {
 		return fmt.Errorf("--like %s: its schedule has no hours, so %s would never be lent; give --for, or add spec.schedule.windows to the template", o.like, sm.Name)
 	}
-	return nil
+	return checkZones(machines)
 }
 
 func (p *plugin) like(ctx context.Context, like string) (lend.Model, error) {
@@ -115,19 +113,4 @@ func (p *plugin) existing(ctx context.Context, name, remedy string) (lend.Model,
 func machineName(typed string) string {
 	resource := regexp.MustCompile(`^(sm|scheduledmachines?)(\.v\w+)?(\.|\.5spot[a-z.]*)?/`)
 	return resource.ReplaceAllString(strings.ToLower(inventory.Clean(typed)), "")
-}
-
-// localZone returns the IANA name of the user's time zone. known is false if it returns the system's
-// zone instead of the one in TZ, or UTC instead of the system's, as on Windows.
-func localZone() (name string, known bool) {
-	for i, source := range []string{cmp.Or(strings.TrimPrefix(os.Getenv("TZ"), ":"), "/etc/localtime"), "/etc/localtime"} {
-		if link, err := os.Readlink(source); err == nil && filepath.IsAbs(source) && !strings.Contains(source, "zoneinfo/") {
-			source = link
-		}
-		name = regexp.MustCompile(`^(.*zoneinfo/)?(posix/|right/)?`).ReplaceAllString(source, "")
-		if _, err := schedule.ParseZone("TZ", name); err == nil && name != "" {
-			return name, i == 0
-		}
-	}
-	return "UTC", false
 }

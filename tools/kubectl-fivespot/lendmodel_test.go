@@ -140,5 +140,6 @@ func TestLend_GivesATemplatesHoursAZone(t *testing.T) {
 		require.Contains(t, manifest, "name: ws-2", notes)
 		require.Equal(t, tt.zone != "", strings.Contains(manifest, "timezone: "+tt.zone), name)
 		require.Equal(t, tt.zone == "Asia/Tokyo", strings.Contains(notes, "the template has no timezone"), name)
+		require.Equal(t, tt.zone == "UTC", strings.Contains(notes, "runs in UTC"), name)
 	}
 }

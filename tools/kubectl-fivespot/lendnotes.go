@@ -190,16 +190,3 @@ func keyNotes(different, missing []string) []string {
 	return []string{"Warning: lend does not store the SSH key of an existing machine, and " + strings.Join(faults, ", and ") +
 		"; to store it, see " + check.RotationGuide}
 }
-
-// zoneNotes warns if a host gets a time zone that the user may not expect. isLocal reports whether the
-// model has been given the local zone.
-func (o *lendOptions) zoneNotes(hosts []inventory.Host, isLocal bool) []string {
-	switch zone, known := localZone(); {
-	case !isLocal || !slices.ContainsFunc(hosts, func(h inventory.Host) bool { return h.Timezone == "" }):
-	case !known:
-		return []string{"Warning: the name of your time zone is unknown, so the schedule uses " + zone + "; give --timezone, for example Europe/Zurich."}
-	case o.like != "":
-		return []string{"Warning: the template has no timezone, so the schedule uses yours, " + zone + "; give --timezone for another one."}
-	}
-	return nil
-}

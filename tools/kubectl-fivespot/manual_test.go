@@ -29,13 +29,15 @@ func TestMain(m *testing.M) {
 	if os.Getenv(runMainVariable) == "" {
 		ctrl.SetLogger(logr.Discard())
 	}
+	if err := os.Setenv("TZ", "Europe/Zurich"); err != nil { // in UTC, lend needs --timezone
+		panic(err)
+	}
 	m.Run()
 }
 
 // The commands of the tutorial run against real API servers, Cluster API and the controller. k0smotron
 // and the host are simulated, and the test writes the agent's annotations.
 func TestManual_ShowsTheRealOutput(t *testing.T) {
-	t.Setenv("TZ", "Europe/Zurich")
 	i := install(t, testenv.Options{Hosts: &stubk0smotron.Options{Host: func(string) stubk0smotron.Host {
 		return stubk0smotron.Host{Pods: []stubk0smotron.Pods{{Name: "app", Count: 3}}}
 	}}})
@@ -50,7 +52,7 @@ func TestManual_ShowsTheRealOutput(t *testing.T) {
 	i.finds(t)
 	healthy := i.shows(t, "check")
 
-	lent := i.shows(t, "lend ws-1 --address root@ws-1.example.org --programs my-editor --for 1h --ssh-key "+keyFile(t))
+	lent := i.shows(t, "lend ws-1 --address root@ws-1.example.org --programs my-editor --timezone Europe/Zurich --for 1h --ssh-key "+keyFile(t))
 	i.await(t, func(s v1beta1.ScheduledMachineStatus) bool { return s.Phase == v1beta1.PhaseActive })
 	i.annotate(t, fmt.Sprintf(`%s={"state":"armed","configHash":%q}`, reclaim.AnnotationAgentState, reclaim.ConfigFor([]string{"my-editor"}).Hash()))
 	i.await(t, func(s v1beta1.ScheduledMachineStatus) bool {

@@ -31,7 +31,9 @@ type Machine struct {
 	Secret *unstructured.Unstructured
 	// Exists is set by Validate.
 	Exists bool
-	origin string
+	// HasDefaultZone is true if neither the model nor the host has named the time zone.
+	HasDefaultZone bool
+	origin         string
 }
 
 // Objects returns the objects in the order in which they are created.
@@ -43,8 +45,8 @@ func (m *Machine) Objects() []*unstructured.Unstructured {
 }
 
 // Build returns the objects of hosts. until, unless zero, is the time up to which their schedules
-// are open in any case.
-func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) ([]*Machine, error) {
+// are open in any case. localZone is the user's time zone.
+func (m Model) Build(hosts []inventory.Host, namespace, localZone string, until time.Time) ([]*Machine, error) {
 	if err := cmp.Or(m.copyable(len(hosts)), m.checkPrograms()); err != nil {
 		return nil, err
 	}
@@ -56,7 +58,7 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 		if keys[host.KeyFile] == nil {
 			keys[host.KeyFile] = sync.OnceValues(func() ([]byte, error) { return inventory.ReadKey(host.KeyFile) })
 		}
-		machine, err := m.build(host, keys[host.KeyFile], namespace, until)
+		machine, err := m.build(host, keys[host.KeyFile], namespace, localZone, until)
 		switch {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%s%w", host.Origin, err))
@@ -78,7 +80,7 @@ func (m Model) Build(hosts []inventory.Host, namespace string, until time.Time) 
 
 // build copies no labels and annotations. GitOps tools delete unknown objects that have theirs, and
 // the annotation with the SSH host key belongs to one host.
-func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namespace string, until time.Time) (*Machine, error) {
+func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namespace, localZone string, until time.Time) (*Machine, error) {
 	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, origin: host.Origin}
 	machine.Object["spec"] = m.DeepCopy().Object["spec"]
 	machine.remove(openUntil, "wakeOnLAN", "infrastructureSpec.spec.providerID")
@@ -94,6 +96,9 @@ func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namesp
 		machine.Secret = newObject("v1", "Secret", namespace, host.KeySecret)
 		machine.Secret.SetLabels(map[string]string{"clusterctl.cluster.x-k8s.io/move": ""})
 		machine.Secret.Object["data"] = map[string]any{"value": base64.StdEncoding.EncodeToString(key)}
+	}
+	if host.Timezone == "" && m.NeedsZone() {
+		host.Timezone, machine.HasDefaultZone = m.DefaultZone(localZone), true
 	}
 	fields := map[string]any{
 		address: host.Address, port: int64(host.Port), keySecret: host.KeySecret,

@@ -115,16 +115,16 @@ func (m Model) Set(fields map[string]any) error {
 	return nil
 }
 
-// DefaultZone gives a schedule with its own hours a time zone if it has none, and reports whether
-// that is local. An existing machine without a zone runs in UTC, and so do its copies.
-func (m Model) DefaultZone(local string) (isLocal bool, _ error) {
-	switch {
-	case m.Field("schedule.timezone") != "", m.Field("schedule.name") != "":
-		return false, nil
-	case m.stored():
-		return false, m.Set(map[string]any{"schedule.timezone": "UTC"})
+// NeedsZone reports whether the schedule has neither a time zone nor a reference that provides one.
+func (m Model) NeedsZone() bool { return m.Field("schedule.timezone")+m.Field("schedule.name") == "" }
+
+// DefaultZone returns the time zone for the copies of a model that needs one. An existing machine
+// without a zone runs in UTC, and so do its copies.
+func (m Model) DefaultZone(local string) string {
+	if m.stored() {
+		return "UTC"
 	}
-	return true, m.Set(map[string]any{"schedule.timezone": local})
+	return local
 }
 
 // LendWhileLocked sets spec.lendWhileLocked. Each unlock is then a reclaim, and with the usual
