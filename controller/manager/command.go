@@ -98,7 +98,8 @@ func (o *Options) addFlags(flags *pflag.FlagSet) {
 		"How long an emergency removal waits for the Node's pods to exit before it deletes the Machine. "+
 			"There is no wait if the value is 0, or if the host's clean-up kills the pods")
 	flags.BoolVar(&o.ProbeHosts, "probe-hosts", o.ProbeHosts,
-		"Create or delete a Machine only while its host answers on the SSH port. Set to false if only the infrastructure provider can reach the hosts")
+		"Create or delete a Machine only while its host answers on the SSH port. Set to false if only the infrastructure provider can reach the hosts. "+
+			"That also turns off the check of SSH host keys")
 	flags.DurationVar(&o.AssumeHostOffAfter, "assume-host-off-after", 0,
 		"Detach the volumes of a host whose kubelet and SSH port have been unresponsive for this long. "+
 			"If the host is still running, it can then corrupt the volumes. 0 means never")
@@ -113,8 +114,8 @@ func (o *Options) addFlags(flags *pflag.FlagSet) {
 const long = `The controller lends workstations to child clusters on a schedule, and removes a workstation
 immediately when its owner needs it. It normally runs as a Deployment in the management cluster.
 
-Each setting also has an environment variable, for example FIVESPOT_LEADER_ELECT for --leader-elect.
-The command line takes precedence.`
+Each setting except --namespace also has an environment variable, for example FIVESPOT_LEADER_ELECT
+for --leader-elect. The command line takes precedence.`
 
 const examples = `  # Run outside the cluster, with debug messages
   5spot-controller --kubeconfig management.conf --log-level debug
