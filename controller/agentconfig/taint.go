@@ -61,7 +61,7 @@ func (d desired) planTaint() []action {
 }
 
 // patchTaint adds or removes the taint. Taints are an atomic list, so server-side apply would take
-// over those of other clients. Released controllers read only the first taints, so it is put first.
+// over those of other clients.
 func (a action) patchTaint(ctx context.Context, c client.Client) error {
 	return childcluster.UpdateNode(ctx, c, a.node, a.uid, func(live *corev1.Node) error {
 		if !reflect.DeepEqual(stateOf(childcluster.NodeOf(live)), a.state) {
@@ -69,7 +69,7 @@ func (a action) patchTaint(ctx context.Context, c client.Client) error {
 		}
 		live.Spec.Taints = slices.DeleteFunc(live.Spec.Taints, childcluster.IsNotArmed)
 		if a.verb == addTaint {
-			live.Spec.Taints = slices.Insert(live.Spec.Taints, 0, corev1.Taint{
+			live.Spec.Taints = append(live.Spec.Taints, corev1.Taint{
 				Key: reclaim.TaintAgentNotArmed, Effect: corev1.TaintEffectNoSchedule, TimeAdded: new(metav1.Now()),
 			})
 		}
