@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+
+	"5spot.finos.org/node-reclaim/api/reclaim"
 )
 
 // EarlierGuard takes no signal for a deleted Node.
@@ -17,6 +19,8 @@ const (
 	// guardMisses is how often in a row the Node has to be missing, and guardPatience how often if it
 	// was never seen.
 	guardMisses, guardPatience = 3, 300
+	// guardMatches is how often in a row the list of the join has to match on a host without an agent.
+	guardMatches = 2
 	// guardRejections and guardDistrusts are how often in a row the credential has to be rejected, or
 	// the API server not be trusted.
 	guardRejections, guardDistrusts = 31, 361
@@ -30,6 +34,10 @@ type guard struct {
 	// node and begun are on the disk: the first Node that it saw, and whether a clean-up has begun.
 	node  types.UID
 	begun bool
+	// listed is the list of the join. It applies while expectsAgent is true and no agent is installed.
+	// The time before an agent has armed is not modelled.
+	listed       []string
+	expectsAgent bool
 	// takesDeletions is true if the guard has the pipe node-deleted.
 	takesDeletions bool
 	// misses counts the polls in a row without the Node, unreported those at which stranded was true.
@@ -39,6 +47,14 @@ type guard struct {
 	expired, signalled bool
 	// due is the time of the next poll.
 	due time.Time
+}
+
+func newGuard(h *Host) *guard {
+	g := &guard{takesDeletions: !h.has(EarlierGuard)}
+	if h.scheduled != nil && !h.has(EarlierGuard) {
+		g.listed = reclaim.ConfigFor(h.scheduled.Spec.KillIfCommands).Entries()
+	}
+	return g
 }
 
 func (g *guard) hasExpired() bool  { return g != nil && g.expired }
@@ -58,17 +74,31 @@ func (h *Host) lockedOut() bool {
 // guardAnswered reports whether the host has a guard, and the API server answers it.
 func (h *Host) guardAnswered() bool { return h.online() && h.k0s.guard != nil && !h.w.faults.childAway }
 
-// stranded reports whether the guard finds a listed program that the installed agent cannot report,
-// because it does not run or its credential is rejected.
+// stranded reports whether the guard finds a listed program that the agent cannot report, because
+// it is not installed, does not run, or its credential is rejected.
 func (h *Host) stranded() bool {
-	if !h.On() || h.k0s == nil || h.k0s.guard == nil || !h.agent.installed {
+	if !h.On() || h.k0s == nil || h.k0s.guard == nil {
 		return false
+	}
+	if g := h.k0s.guard; !h.agent.installed {
+		counts := func(entry string) bool { return h.Runs(entry) && !h.Tolerates(entry) }
+		return g.expectsAgent && !g.begun && slices.ContainsFunc(g.listed, counts)
 	}
 	return (h.lockedOut() || h.has(AgentDead)) && slices.ContainsFunc(h.agent.entries, h.Runs)
 }
 
+// noteAgent remembers whether the Node has the agent's label.
+func (h *Host) noteAgent() {
+	if h.guardAnswered() && h.node != nil {
+		g := h.k0s.guard
+		hasArmed := g.expectsAgent || h.agent.installed
+		g.expectsAgent = hasArmed && h.node.Labels[reclaim.LabelAgent] == reclaim.LabelAgentEnabled
+	}
+}
+
 // wakeGuard plans the next poll, unless that would find nothing new.
 func (h *Host) wakeGuard() {
+	h.noteAgent()
 	alarmed := h.stranded() || h.lockedOut()
 	if !h.guardAnswered() && !alarmed {
 		return
@@ -89,6 +119,14 @@ func (h *Host) wakeGuard() {
 	})
 }
 
+// strandedLimit returns how often in a row the host has to be stranded.
+func (h *Host) strandedLimit() int {
+	if h.agent.installed {
+		return guardMisses
+	}
+	return guardMatches
+}
+
 // poll reports whether the host has to be cleaned.
 func (g *guard) poll(h *Host) bool {
 	if g.unreported++; !h.stranded() {
@@ -98,7 +136,7 @@ func (g *guard) poll(h *Host) bool {
 		g.lockouts = 0
 	}
 	switch {
-	case g.unreported >= guardMisses, g.expired && g.lockouts >= guardRejections, g.lockouts >= guardDistrusts:
+	case g.unreported >= h.strandedLimit(), g.expired && g.lockouts >= guardRejections, g.lockouts >= guardDistrusts:
 		return true
 	case !h.guardAnswered():
 		g.misses = 0

@@ -165,7 +165,7 @@ func (k *k0smotron) install(h *Host, machine, config *unstructured.Unstructured)
 		credential: time.Since(machine.GetCreationTimestamp().Time) < tokenLife && !h.has(TokenExpired), mounts: map[types.UID]string{},
 	}
 	if asksHost(config) && !h.has(NoGuard) {
-		h.k0s.guard = &guard{takesDeletions: !h.has(EarlierGuard)}
+		h.k0s.guard = newGuard(h)
 	}
 	if h.nodeName = name; flag(config, "spec", "useSystemHostname") {
 		h.nodeName = h.Hostname

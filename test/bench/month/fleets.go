@@ -33,7 +33,7 @@ func fleetCauses() []incident {
 	}
 }
 
-// blockedAgent leaves the hosts without agent and guard, which needs the agent's program.
+// blockedAgent leaves the hosts without agent and guard, so that only the controller ends their pods.
 func blockedAgent(name string, lead, beside time.Duration) incident {
 	return incident{name: name, early: true, besideLimit: beside, strike: func(t *testing.T, w *sim.World, hosts []*sim.Host) {
 		loseAgents(t, w, hosts, hosts)

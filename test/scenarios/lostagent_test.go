@@ -1,0 +1,18 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+func TestNoAgent_GuardHearsOwnerAfterAgentIsRemoved(t *testing.T) {
+	withLent(t, "", func(_ *testing.T, d hostFixture) {
+		d.w.Allow(sim.RuleOwnerFirst) // the guard is slower than the agent
+		d.w.DeleteInstaller(d.Host)
+		d.w.Always("the pods run", time.Minute, func() bool { return d.Containers() > 0 })
+		d.Start(sim.Program)
+		d.w.Await("the pods have ended", 21*time.Second, func() bool { return d.Containers() == 0 })
+	})
+}
