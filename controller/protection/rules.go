@@ -88,7 +88,7 @@ func Network(sm *v1beta1.ScheduledMachine, network PodNetwork, err error) *Gap {
 		return nil
 	}
 	if err != nil && !apierrors.IsForbidden(err) {
-		return unverified(err)
+		return readFailure(err)
 	}
 	switch gap := network.gap(); {
 	case gap != nil, k0smotron.DeclaresRouter(sm):
@@ -141,7 +141,7 @@ func podSecurity(err error) *Gap {
 	case apierrors.IsForbidden(err):
 		return ForbiddenPolicies()
 	}
-	return unverified(err)
+	return readFailure(err)
 }
 
 // ForbiddenPolicies returns the gap of a kubeconfig that may not read the policies.
@@ -153,7 +153,7 @@ func ForbiddenPolicies() *Gap {
 	}
 }
 
-func unverified(err error) *Gap {
+func readFailure(err error) *Gap {
 	if !errors.Is(err, errReading) {
 		err = childcluster.Explain(err)
 	}

@@ -19,8 +19,8 @@ type ban struct {
 	fault string
 	// keepsMachine is true if a Machine that has not joined must not be removed.
 	keepsMachine bool
-	// unverified is true if the ban ends with the next successful read. It delays a wake, and keeps its timers.
-	unverified bool
+	// unread is true if the ban ends with the next successful read. It delays a wake, and keeps its timers.
+	unread bool
 }
 
 // joinBan is the only answer to whether a machine that is due may join now. During a ban no Machine
@@ -122,7 +122,7 @@ func (s *scope) isLeaving() bool {
 // wantsHost reports whether the machine would be lent if its host were on.
 func (s *scope) wantsHost() bool {
 	b := s.joinBan()
-	return s.facts().due() && (b == ban{} || b.unverified)
+	return s.facts().due() && (b == ban{} || b.unread)
 }
 
 // isSetUp reports whether the provider has set up the host of a Machine. After a restore, only its spec

@@ -51,7 +51,7 @@ func (s *scope) isRunningLoan() bool {
 func (s *scope) protectionBan() ban {
 	gap := s.unprotected
 	if gap.Reason == "" {
-		return ban{message: "Waiting to verify that the child cluster protects the owner: " + gap.Cause, keepsMachine: !s.isLeaving(), unverified: true}
+		return ban{message: "Waiting to verify that the child cluster protects the owner: " + gap.Cause, keepsMachine: !s.isLeaving(), unread: true}
 	}
 	return ban{fault: gap.Reason, message: "The owner would not be protected: " + gap.Cause + ". To lend the machine, " + gap.Remedy +
 		". See docs/on-call.md#" + strings.ToLower(gap.Reason)}

@@ -67,7 +67,7 @@ func (r *Reconciler) decideWake(ctx context.Context, s *scope) (_ waking.Decisio
 
 func wakeFacts(s *scope) waking.Facts {
 	f := waking.Facts{
-		Due: s.wantsHost(), Unverified: s.joinBan().unverified, SpecChanged: s.before.Status.ObservedGeneration != s.sm.Generation,
+		Due: s.wantsHost(), ProtectionUnread: s.joinBan().unread, SpecChanged: s.before.Status.ObservedGeneration != s.sm.Generation,
 		Answers: s.host.Answers || s.kubeletReports(), Silent: s.host.Waiting != "" && !s.kubeletReports(),
 	}
 	if suspension := s.sm.Status.WakeSuspension(); suspension != "" {

@@ -56,8 +56,8 @@ type Facts struct {
 	HeldElsewhere bool
 	// QueueFull reports whether the host would wait so long for its join that it could fall asleep.
 	QueueFull bool
-	// Unverified reports whether the child cluster's protection of the owner could not be read yet.
-	Unverified bool
+	// ProtectionUnread reports whether the child cluster's protection of the owner could not be read yet.
+	ProtectionUnread bool
 }
 
 // Record is what has to be stored between two decisions. The zero value means no history.
@@ -95,7 +95,7 @@ func Decide(f Facts, r Record, now time.Time) Decision {
 	switch {
 	case now.Before(r.NextAt):
 		return Decision{Record: r, RequeueAt: r.NextAt}
-	case f.HeldElsewhere, f.QueueFull, f.Unverified:
+	case f.HeldElsewhere, f.QueueFull, f.ProtectionUnread:
 		return Decision{Record: r, RequeueAt: now.Add(blockedInterval)}
 	}
 	r.Failed = r.Failed || r.Attempts >= failedAttempts
