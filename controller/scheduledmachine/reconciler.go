@@ -118,7 +118,6 @@ func (r *Reconciler) machinesOfCluster(ctx context.Context, cluster client.Objec
 	return requests
 }
 
-// Released controllers need the verb update, during a rollout and after a rollback.
 // +kubebuilder:rbac:groups=5spot.finos.org,resources=scheduledmachines,verbs=get;list;watch;patch
 // +kubebuilder:rbac:groups=cluster.x-k8s.io,resources=machines,verbs=get;list;watch;create;patch;delete
 // +kubebuilder:rbac:groups=cluster.x-k8s.io,resources=clusters,verbs=list;watch

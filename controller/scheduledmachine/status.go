@@ -99,10 +99,7 @@ func (s *scope) setRefs() {
 		status.ProviderID = ""
 		return
 	}
-	// Once for each Machine, because an older definition drops the field.
-	if last := s.before.Status.MachineRef; last == nil || last.UID != s.machine.GetUID() {
-		status.LastKubeletPort = s.machine.GetAnnotations()[v1beta1.KubeletPortAnnotation]
-	}
+	status.LastKubeletPort = s.machine.GetAnnotations()[v1beta1.KubeletPortAnnotation]
 	status.MachineRef = refTo(s.machine)
 	status.MachineRef.UID = s.machine.GetUID()
 	if bootstrap, err := capi.BootstrapOf(s.sm, s.machine); err == nil {
