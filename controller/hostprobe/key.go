@@ -76,15 +76,19 @@ func (g greeter) Read(p []byte) (int, error) {
 	return g.rest.Read(p)
 }
 
-// algorithms returns all host key algorithms, with those of a key type first. If the server supported
-// none of them, sshguard would count the probe five times.
+// algorithms returns all host key algorithms, with those of a key type and of its certificates first. If
+// the server supported none of them, sshguard would count the probe five times.
 func algorithms(keyType string) []string {
 	all := slices.Concat([]string{ssh.KeyAlgoED25519}, ssh.SupportedAlgorithms().HostKeys, ssh.InsecureAlgorithms().HostKeys)
-	switch {
-	case keyType == ssh.KeyAlgoRSA:
-		return append([]string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA}, all...)
-	case slices.Contains(all, keyType):
-		return append([]string{keyType}, all...)
+	names := []string{keyType}
+	if keyType == ssh.KeyAlgoRSA {
+		names = []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA}
 	}
-	return all
+	var preferred []string
+	for _, name := range names {
+		if slices.Contains(all, name) {
+			preferred = append(preferred, name, name+"-cert-v01@openssh.com")
+		}
+	}
+	return append(preferred, all...)
 }

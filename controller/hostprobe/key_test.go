@@ -80,6 +80,26 @@ func TestExchangeKeys_ReturnsTheProvenKeyOfThePreferredType(t *testing.T) {
 	require.Equal(t, keyOf(ec.PublicKey()), exchangeWith(t, "", must(ssh.NewCertSigner(certificate, ec))))
 }
 
+func TestExchangeKeys_FindsThePreferredTypeAmongCertificates(t *testing.T) {
+	authority := newEd25519()
+	keys := []ssh.Signer{
+		must(ssh.NewSignerFromKey(must(rsa.GenerateKey(rand.Reader, 2048)))),
+		must(ssh.NewSignerFromKey(must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)))), newEd25519(),
+	}
+	var certified []ssh.Signer
+	for _, key := range keys {
+		certificate := &ssh.Certificate{Key: key.PublicKey(), CertType: ssh.HostCert}
+		require.NoError(t, certificate.SignCert(rand.Reader, authority))
+		certified = append(certified, must(ssh.NewCertSigner(certificate, key)))
+	}
+	for _, key := range keys {
+		want := keyOf(key.PublicKey())
+		require.Equal(t, want, exchangeWith(t, want.Type, certified...))
+	}
+	want := keyOf(keys[0].PublicKey())
+	require.Equal(t, want, exchangeWith(t, want.Type, certified[0], keys[2]), "another type is offered as a plain key")
+}
+
 func TestExchangeKeys_AnswersIfTheServerGreets(t *testing.T) {
 	for name, tt := range map[string]struct {
 		text    string
