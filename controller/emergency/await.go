@@ -84,11 +84,16 @@ func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *childcluster
 	if machine == nil || machine.GetDeletionTimestamp() != nil {
 		return hostprobe.Verdict{}, err
 	}
-	return r.Hosts.Check(ctx, s.sm, machine, node, r.Now())
+	sm := s.sm
+	if sm.Status.HostMayWrite && s.isNodeDeleted(ctx) {
+		sm = sm.DeepCopy() // storeHoldup compares the result with the stored value
+		sm.Status.HostMayWrite = false
+	}
+	return r.Hosts.Check(ctx, sm, machine, node, r.Now())
 }
 
 // awaitConnection waits for the first attempt to connect after a restart. Without the child cluster,
-// no pod gets its condition and no volume is unmounted.
+// no pod gets its condition, and no volume is known or unmounted.
 func (r *Reconciler) awaitConnection(_ context.Context, s *scope) (time.Duration, error) {
 	if s.steps.NodeName == "" || !errors.Is(s.childErr, childcluster.ErrConnecting) {
 		return 0, nil

@@ -68,6 +68,15 @@ func (s *scope) node(ctx context.Context) *childcluster.Node {
 	return nil
 }
 
+// isNodeDeleted reports whether the Node is known not to exist, which takes a connection to its cluster.
+func (s *scope) isNodeDeleted(ctx context.Context) bool {
+	if s.child == nil || s.steps.NodeName == "" {
+		return false
+	}
+	node, err := s.child.Node(ctx, s.steps.NodeName)
+	return node == nil && err == nil
+}
+
 // deleteNode waits for the conditions of the pods, because the guard kills them when the Node is gone.
 func (r *Reconciler) deleteNode(ctx context.Context, s *scope) error {
 	if !s.onChild() || s.steps.NodeDeletedAt != nil {

@@ -68,14 +68,14 @@ func (r *Reconciler) removeUrgently(ctx context.Context, s *scope) (time.Duratio
 }
 
 // deleteNodeAndMachine stores the removal record, and then deletes both objects. In special cases it
-// first waits for the host, the child cluster's connection, the volumes or the kubelet. In the usual
+// first waits for the child cluster's connection, the host, the volumes or the kubelet. In the usual
 // case these four steps make no API request.
 func (r *Reconciler) deleteNodeAndMachine(ctx context.Context, s *scope) (time.Duration, error) {
 	if err := r.storeRecord(ctx, s); err != nil {
 		return 0, err
 	}
 	if s.steps.NodeDeletedAt == nil && s.steps.MachineDeletedAt == nil {
-		if wait, err := await(ctx, s, r.awaitHost, r.awaitConnection, r.awaitVolumes, r.awaitKubelet); wait > 0 || err != nil {
+		if wait, err := await(ctx, s, r.awaitConnection, r.awaitHost, r.awaitVolumes, r.awaitKubelet); wait > 0 || err != nil {
 			return wait, err
 		}
 	}

@@ -66,29 +66,43 @@ func canonical(address string) string {
 	return CanonicalAddress(host, number)
 }
 
-// Identify is Check for a host that may be about to get a join token. The same connection also sets
-// Verdict.Proven and Verdict.Unverified.
+// Identify is Check for a host that may be about to get a join token, or has just got one. The same
+// connection also sets Verdict.Proven and Verdict.Unverified.
 func (h Hosts) Identify(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
-	var proven Record
-	var unverified string
-	if h.Probe != nil && h.ReadKey != nil {
+	return h.check(ctx, sm, machine, node, now, true)
+}
+
+// answer is the result of one probe.
+type answer struct {
+	// away is the address of a host that does not answer, or "".
+	away string
+	// proven has the key that the server has proved, if any.
+	proven Record
+	// objection is the sentence about a server that does not prove the recorded key, or "".
+	objection string
+}
+
+// ask probes a host, and compares its key with the recorded one if readsKey is true.
+func (h Hosts) ask(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, readsKey bool) (a answer, err error) {
+	if readsKey && h.ChecksKeys() {
 		h.Probe = func(ctx context.Context, address string) (answers bool) {
-			proven.Address = canonical(address)
-			recorded, valid := RecordFor(sm, proven.Address)
-			if proven.Key, answers = h.ReadKey(ctx, address, recorded.Type); answers {
-				unverified = describeUnverified(sm, recorded, valid, proven)
+			a.proven.Address = canonical(address)
+			recorded, valid := RecordFor(sm, a.proven.Address)
+			if a.proven.Key, answers = h.ReadKey(ctx, address, recorded.Type); answers {
+				a.objection = objectTo(a.proven, recorded, valid)
 			}
 			return answers
 		}
 	}
-	verdict, err := h.Check(ctx, sm, machine, node, now)
-	verdict.Proven, verdict.Unverified = proven, unverified
-	return verdict, err
+	a.away, err = h.Away(ctx, sm, machine)
+	return a, err
 }
 
-// describeUnverified returns Verdict.Unverified for a host that answers.
-func describeUnverified(sm *v1beta1.ScheduledMachine, recorded Record, valid bool, proven Record) string {
-	const manual = "See docs/on-call.md#hostkeymismatch"
+// ChecksKeys reports whether host keys are read at all.
+func (h Hosts) ChecksKeys() bool { return h.Probe != nil && h.ReadKey != nil }
+
+// objectTo returns answer.objection for a server that answers.
+func objectTo(proven, recorded Record, valid bool) string {
 	expected := "the recorded key is " + Record{Key: recorded.Key}.String()
 	switch {
 	case !valid:
@@ -97,10 +111,22 @@ func describeUnverified(sm *v1beta1.ScheduledMachine, recorded Record, valid boo
 		return ""
 	}
 	if proven.Key == (Key{}) {
-		return fmt.Sprintf("Host %s answers over SSH but proves no host key, and %s. Check its SSH server. %s", proven.Address, expected, manual)
+		return fmt.Sprintf("Host %s answers over SSH but proves no host key, and %s", proven.Address, expected)
 	}
-	return fmt.Sprintf("Host %s has the SSH host key %s %s, but %s. Another computer may have its address, so it gets no join token. "+
+	return fmt.Sprintf("Host %s has the SSH host key %s %s, but %s", proven.Address, proven.Type, proven.Fingerprint, expected)
+}
+
+// explain returns the objection with its consequence and remedy, or "" if there is no objection.
+func (a answer) explain(sm *v1beta1.ScheduledMachine, consequence string) string {
+	const manual = "See docs/on-call.md#hostkeymismatch"
+	switch {
+	case a.objection == "":
+		return ""
+	case a.proven.Key == Key{}:
+		return a.objection + ". Check its SSH server. " + manual
+	}
+	return fmt.Sprintf("%s. Another computer may have its address, so %s. "+
 		"If the host was reinstalled, check the new fingerprint at its console, and accept it: "+
 		"kubectl -n %s annotate --overwrite sm %s '%s=%s' --field-manager=5spot. If its manifest in Git has this annotation, change it there. %s",
-		proven.Address, proven.Type, proven.Fingerprint, expected, sm.Namespace, sm.Name, v1beta1.HostKeyAnnotation, proven, manual)
+		a.objection, consequence, sm.Namespace, sm.Name, v1beta1.HostKeyAnnotation, a.proven, manual)
 }

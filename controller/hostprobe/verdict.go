@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -42,35 +41,62 @@ type Verdict struct {
 	Unverified string
 }
 
+// Mismatch reports whether the host has proved another key than the recorded one. That is false if
+// the key exchange has merely failed.
+func (v Verdict) Mismatch() bool { return v.Unverified != "" && v.Proven.Key != Key{} }
+
 // Check probes the host of a ScheduledMachine and decides what follows from the result. machine and
-// node are nil if they do not exist.
+// node are nil if they do not exist. node is also nil if it cannot be read, so the caller has to clear
+// status.hostMayWrite if the Node was deleted.
+//
+// While a silent Node uses volumes, an answer without the recorded key counts as silence. The host may
+// be asleep with its volumes mounted, and another computer may have its address.
 func (h Hosts) Check(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
-	address, err := h.Away(ctx, sm, machine)
+	return h.check(ctx, sm, machine, node, now, false)
+}
+
+func (h Hosts) check(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time, identifies bool) (Verdict, error) {
+	guardsVolumes := machine != nil && keepsVolumes(sm, node)
+	a, err := h.ask(ctx, sm, machine, identifies || guardsVolumes && sm.Annotations[v1beta1.HostKeyAnnotation] != "")
 	switch {
-	case err != nil || address == "":
-		return Verdict{Answers: err == nil}, err
+	case err != nil:
+		return Verdict{}, err
+	case guardsVolumes && a.objection != "":
+		a.away = a.proven.Address
+	case a.away == "":
+		return Verdict{Answers: true, Proven: a.proven, Unverified: a.explain(sm, "it gets no join token")}, nil
 	case machine == nil:
-		return Verdict{Waiting: waitingToCreate(address)}, nil
+		return Verdict{Waiting: waitingToCreate(a.away)}, nil
 	}
+	return h.judgeSilence(ctx, sm, machine, node, a, now), nil
+}
+
+// judgeSilence returns the Verdict for a Machine whose host does not answer.
+func (h Hosts) judgeSilence(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, a answer, now time.Time) Verdict {
 	away := meta.FindStatusCondition(sm.Status.Conditions, v1beta1.ConditionHostAway)
 	overdue := away != nil && now.Sub(away.LastTransitionTime.Time) >= AbandonDelay
-	mayWrite := h.mayWrite(sm, node, away, now)
+	off := node != nil && node.Silent && h.knownOff(sm, node.Since, now)
+	mayWrite := hasVolumes(sm, node) && !off
 	if givenUp(sm, machine, overdue, mayWrite) {
-		ctrl.LoggerFrom(ctx).Info("Abandoning a host that does not answer", "address", address)
-		return Verdict{GivenUp: true}, nil
+		ctrl.LoggerFrom(ctx).Info("Abandoning a host that does not answer", "address", a.away)
+		return Verdict{GivenUp: true}
 	}
-	verdict := Verdict{Waiting: waitingToDelete(sm, machine, address, mayWrite), Unexplained: unexplained(sm, machine, node, address), MayWrite: mayWrite}
-	if overdue && verdict.Unexplained == "" {
-		verdict.Unexplained = "Host " + address + " does not answer, and is not abandoned because it may still write to its volumes. " +
-			"Switch it on, or follow the condition HostAway"
-	}
+	verdict := Verdict{Waiting: waitingToDelete(sm, machine, a.away, mayWrite), Unexplained: unexplained(sm, machine, node, a.away), MayWrite: mayWrite}
 	if node != nil && node.Silent {
-		verdict.Silent, verdict.Off = true, h.knownOff(sm, node.Since, now)
+		verdict.Silent, verdict.Off = true, off
 		if mayWrite {
 			verdict.Waiting = waitingForVolumes(sm, node.Since) + verdict.Waiting
 		}
 	}
-	return verdict, nil
+	switch {
+	case a.objection != "":
+		verdict.Unexplained = a.explain(sm, "its answer does not count while the Node has volumes in use")
+		verdict.Waiting = verdict.Unexplained + ". " + verdict.Waiting
+	case overdue && verdict.Unexplained == "":
+		verdict.Unexplained = "Host " + a.away + " does not answer, and is not abandoned because it may still write to its volumes. " +
+			"Switch it on, or follow the condition HostAway"
+	}
+	return verdict
 }
 
 // unexplained returns Verdict.Unexplained for a host that does not answer at the address.
@@ -123,15 +149,19 @@ func (h Hosts) knownOff(sm *v1beta1.ScheduledMachine, silentSince, now time.Time
 	return strings.EqualFold(confirmed, silentSince.UTC().Format(time.RFC3339)) || h.AssumeOffAfter > 0 && now.Sub(silentSince) >= h.AssumeOffAfter
 }
 
-// mayWrite reports whether a host has volumes and is not known to be off. Without its Node, they would
-// be attached to a second host. If the Node cannot be read, as after a restart of the controller, the
-// last result in the status counts.
-func (h Hosts) mayWrite(sm *v1beta1.ScheduledMachine, node *childcluster.Node, away *metav1.Condition, now time.Time) bool {
+// hasVolumes reports whether a host has volumes that are not released. Without its Node, they would be
+// attached to a second host. If the Node cannot be read, as after a restart of the controller, the last
+// result in the status counts.
+func hasVolumes(sm *v1beta1.ScheduledMachine, node *childcluster.Node) bool {
 	if node == nil {
-		return away != nil && sm.Status.HostMayWrite
+		return sm.Status.HostMayWrite && meta.IsStatusConditionTrue(sm.Status.Conditions, v1beta1.ConditionHostAway)
 	}
-	off := node.Silent && h.knownOff(sm, node.Since, now)
-	return node.UsesVolumes() && !off && !node.OutOfService
+	return node.UsesVolumes() && !node.OutOfService
+}
+
+// keepsVolumes is hasVolumes, unless a kubelet reports that could unmount them.
+func keepsVolumes(sm *v1beta1.ScheduledMachine, node *childcluster.Node) bool {
+	return hasVolumes(sm, node) && (node == nil || node.Silent)
 }
 
 func waitingForVolumes(sm *v1beta1.ScheduledMachine, since time.Time) string {

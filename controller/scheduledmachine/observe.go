@@ -118,7 +118,9 @@ func (r *Reconciler) readNode(ctx context.Context, s *scope) (_ wait, err error)
 	}
 	node, err := s.child.Node(ctx, name)
 	if node == nil {
-		s.nodeGone = err == nil
+		if s.nodeGone = err == nil; s.nodeGone {
+			s.sm.Status.HostMayWrite = false // deleting the Node has released its volumes
+		}
 		return wait{}, err
 	}
 	s.node = node
