@@ -12,5 +12,7 @@ const ReasonHostUnfit = "HostUnfit"
 
 // ConditionHostUnfit, present while true: the host has refused to join for such a cause, and no later
 // attempt has passed that check. The condition stays while the host is off or the schedule is closed,
-// and ends when the machine is disabled or gets another address. Its reason is ReasonHostRefuses.
+// and ends when the machine is disabled or gets another address. Its reason is ReasonHostRefuses,
+// or ReasonHostKeyMismatch if the host has proved another SSH host key than the recorded one. That also
+// ends when HostKeyAnnotation changes.
 const ConditionHostUnfit = "HostUnfit"

@@ -55,6 +55,7 @@ const (
 	// or with the child cluster's network plugin.
 	ReasonNoIsolation = "NoIsolation"
 	// ReasonHostKeyMismatch: the host answers over SSH, and does not prove the key in HostKeyAnnotation.
+	// Also a reason of ConditionHostUnfit.
 	ReasonHostKeyMismatch = "HostKeyMismatch"
 	// ReasonKindNotServed: the management cluster does not serve the kind of spec.bootstrapSpec or
 	// spec.infrastructureSpec.

@@ -175,10 +175,13 @@ type ScheduledMachineStatus struct {
 
 // RefusalStatus records a refusal to join that lasts until the host or the spec is corrected.
 type RefusalStatus struct {
-	// reason names the check of the host that has failed, for example DiskFull.
+	// reason names the check of the host that has failed, for example DiskFull or HostKeyMismatch.
 	Reason string `json:"reason"`
 	// address is the SSH address and port of that host. It is empty for a host from a pool.
 	Address string `json:"address"`
+	// hostKey is the value of the annotation 5spot.finos.org/host-key that the host has not proved.
+	// +optional
+	HostKey string `json:"hostKey,omitempty"`
 	// since is when the host first refused for this reason.
 	Since metav1.Time `json:"since"`
 }

@@ -48,6 +48,8 @@ type standIn struct {
 	// reason and reportedAt are those of the last event.
 	reason     string
 	reportedAt time.Time
+	// joining is true until the host's key has been read after its set-up. unverified is the last result.
+	joining, unverified bool
 }
 
 // AloneController describes the controller for Machines without a ScheduledMachine. Package orphan
@@ -85,7 +87,7 @@ func (a *alone) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Resul
 	}
 	s.sm.Annotations = s.machine.GetAnnotations()
 	current := r.lifecycle()[s.state()]
-	s.run(ctx, append([]step{r.awaitRestore}, current.steps...))
+	s.run(ctx, append([]step{a.awaitRestore(in)}, current.steps...))
 	s.updateStatus(current)
 	a.report(ctx, in, s)
 	if s.fault != nil {
@@ -136,20 +138,24 @@ func (r *Reconciler) deletedOwner(machine *unstructured.Unstructured) (*v1beta1.
 }
 
 // awaitRestore waits for aloneDelay, unless the Node or the Machine is deleted already, or another computer
-// is about to get the join token. Without its Cluster it waits on, because Cluster API could not delete it.
-func (r *Reconciler) awaitRestore(ctx context.Context, s *scope) (_ wait, err error) {
-	if !isSetUp(s.machine) && s.state() == leaving {
-		s.host, err = r.Hosts.Identify(ctx, s.sm, s.machine, s.node, s.now)
-		s.probed = err == nil
+// gets the join token. Without its Cluster it waits on, because Cluster API could not delete it.
+func (a *alone) awaitRestore(in *standIn) step {
+	return func(ctx context.Context, s *scope) (wait, error) {
+		if setUp := isSetUp(s.machine); s.state() == leaving && (!setUp || in.joining) {
+			if err := a.steps.identifyHost(ctx, s); err != nil {
+				return wait{}, err
+			}
+			in.joining, in.unverified = !setUp, s.host.Unverified != ""
+		}
+		end := s.sm.DeletionTimestamp.Add(aloneDelay)
+		due := s.cluster != nil && (s.nodeGone || in.unverified || s.reached(end))
+		if due || s.state() == deleting {
+			return wait{}, nil
+		}
+		return wait{reason: v1beta1.ReasonScheduledMachineGone, until: end, message: fmt.Sprintf(
+			"Machine %s has no ScheduledMachine. It is drained and deleted from %s on, if its Cluster exists and is not paused. "+
+				"To keep it, create the ScheduledMachine again", s.sm.Name, clock(end))}, nil
 	}
-	end := s.sm.DeletionTimestamp.Add(aloneDelay)
-	due := s.cluster != nil && (s.nodeGone || s.host.Unverified != "" || s.reached(end))
-	if err != nil || due || s.state() == deleting {
-		return wait{}, err
-	}
-	return wait{reason: v1beta1.ReasonScheduledMachineGone, until: end, message: fmt.Sprintf(
-		"Machine %s has no ScheduledMachine. It is drained and deleted from %s on, if its Cluster exists and is not paused. "+
-			"To keep it, create the ScheduledMachine again", s.sm.Name, clock(end))}, nil
 }
 
 // report records what the Machine waits for as an event, because there is no status. The annotations

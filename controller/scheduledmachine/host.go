@@ -14,12 +14,13 @@ import (
 // given up. s.host has the details afterwards.
 func (r *Reconciler) probeHost(ctx context.Context, s *scope) (_ wait, err error) {
 	if !s.probed {
-		check := r.Hosts.Check
 		if s.needsHostKey() {
-			check = r.Hosts.Identify
+			err = r.identifyHost(ctx, s)
+			s.recordMismatch()
+		} else {
+			s.host, err = r.Hosts.Check(ctx, s.sm, s.machine, s.node, s.now)
+			s.probed = err == nil
 		}
-		s.host, err = check(ctx, s.sm, s.machine, s.node, s.now)
-		s.probed = err == nil
 	}
 	if s.host.Waiting == "" {
 		return wait{}, err

@@ -10,10 +10,61 @@ import (
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
 
-// needsHostKey reports whether the host may be about to get a join token. No other probe reads the key,
-// so that it cannot delay the end of a loan.
+// needsHostKey reports whether the host may be about to get a join token, or has just got one. The key
+// does not affect a loan that has begun, or its end.
 func (s *scope) needsHostKey() bool {
-	return s.facts().due() && (s.machine == nil || !isSetUp(s.machine) && s.machine.GetDeletionTimestamp() == nil)
+	switch {
+	case !s.facts().due():
+		return false
+	case s.machine == nil:
+		return true
+	case s.machine.GetDeletionTimestamp() != nil:
+		return false
+	case !isSetUp(s.machine):
+		return true
+	}
+	beingRemoved := s.isLeaving() && s.hasMismatch()
+	return s.keyAtCreation().Fingerprint != "" && s.isBeforeLoan() && !beingRemoved
+}
+
+// isBeforeLoan reports whether the Node of a host that is set up has not registered, or no reconcile has
+// seen it yet. k0smotron can finish a join between two probes. A restored Machine lacks its nodeRef for
+// a moment, although its loan may be running.
+func (s *scope) isBeforeLoan() bool {
+	if s.node != nil {
+		last := s.condition(v1beta1.ConditionMachineReady).reason
+		return s.node.LentTo == "" && last != v1beta1.ReasonNodeReady && last != v1beta1.ReasonNodeNotReady
+	}
+	_, mapped := capi.NodeRef(s.machine)
+	return !mapped && s.restored == nil && s.machine.GetAnnotations()[v1beta1.AdoptedAnnotation] == ""
+}
+
+// identifyHost sets s.host with the host's key. A failed exchange spares a host that is set up: it has
+// the token already, and may only be busy with its join.
+func (r *Reconciler) identifyHost(ctx context.Context, s *scope) (err error) {
+	s.host, err = r.Hosts.Identify(ctx, s.sm, s.machine, s.node, s.now)
+	if s.machine != nil && isSetUp(s.machine) && !s.host.Mismatch() {
+		s.host.Unverified = ""
+	}
+	s.probed = err == nil
+	return err
+}
+
+// verifyJoin reads the key when the provider has finished and when the Node has registered, unless
+// inspectHost has done so. It does not poll in between, because sshguard counts each probe.
+func (r *Reconciler) verifyJoin(ctx context.Context, s *scope) (wait, error) {
+	if s.probed || !s.shouldWork() || !isSetUp(s.machine) || !s.needsHostKey() {
+		return wait{}, nil
+	}
+	last := s.condition(v1beta1.ConditionMachineReady).reason
+	if wasSetUp := last == v1beta1.ReasonWaitingForNode || last == v1beta1.ReasonNotConnected; wasSetUp && s.node == nil {
+		return wait{}, nil
+	}
+	_, err := r.probeHost(ctx, s)
+	if !s.host.Answers {
+		s.host, s.probed = hostprobe.Verdict{}, false // a host that is busy with its join is not away
+	}
+	return wait{}, err
 }
 
 // keyAtCreation returns the key that the host has proved when its Machine was created.

@@ -22,6 +22,7 @@ const (
 	// own backoff grows to 17 minutes.
 	joinRetryInterval = 2 * time.Minute
 	// setupCheckInterval is joinCheckInterval for a host that others wait for, and that may refuse.
+	// It ends when each check begins to probe the host.
 	setupCheckInterval = 5 * time.Second
 )
 
@@ -37,7 +38,7 @@ func (r *Reconciler) followJoin(ctx context.Context, s *scope) (wait, error) {
 		return result, nil
 	}
 	result.until = s.after(joinCheckInterval)
-	if _, counted := r.Joins.state(key(s.sm)); counted && !provisioned {
+	if _, counted := r.Joins.state(key(s.sm)); counted && !provisioned && s.hasJustBegun() {
 		result.until = s.after(setupCheckInterval)
 	}
 	return result, nil

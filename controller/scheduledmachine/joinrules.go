@@ -44,8 +44,8 @@ func (s *scope) joinBan() ban {
 		return ban{message: "spec.hostNetworking is now Dedicated, and the Machine would join in the host's network"}
 	case s.machine == nil && s.fault != nil:
 		return ban{message: s.fault.Error()}
-	case s.host.Unverified != "":
-		return ban{fault: v1beta1.ReasonHostKeyMismatch, message: s.host.Unverified}
+	case s.keyObjection() != "":
+		return ban{fault: v1beta1.ReasonHostKeyMismatch, message: s.keyObjection()}
 	case entry != "":
 		return ban{fault: v1beta1.ReasonInvalidEntry, message: entry}
 	case s.unprotected != nil:
@@ -106,7 +106,7 @@ func (s *scope) joinWithdrawn() bool {
 	if s.machine == nil {
 		return false
 	}
-	if !s.isLeaving() && isSetUp(s.machine) {
+	if !s.isLeaving() && isSetUp(s.machine) && !s.isOtherHostSetUp() {
 		return false
 	}
 	b := s.joinBan()

@@ -27,11 +27,11 @@ func recordShutdown(_ context.Context, s *scope) (wait, error) {
 }
 
 // expeditedFrom returns the time from which the shutdown has no grace period and a short drain, or
-// the zero time. That applies to a replacement, and if the agent is lost during an ordinary
-// shutdown, which may take days.
+// the zero time. That applies to a replacement, to another computer than the recorded one, and if
+// the agent is lost during an ordinary shutdown, which may take days.
 func (s *scope) expeditedFrom() time.Time {
 	switch {
-	case s.replacing():
+	case s.replacing(), s.isOtherHostSetUp():
 		return s.now
 	case !s.lacksAgent():
 		return time.Time{}

@@ -55,8 +55,8 @@ func (r *Reconciler) lifecycle() map[state]row {
 // observation returns the steps that fill the scope. None of them waits, or writes to an API server.
 func (r *Reconciler) observation() []step {
 	return []step{
-		r.readSchedule, r.readCluster, r.readMachine, r.readNode, r.readProtection, planTaints, r.inspectHost,
-		r.recheckHostKey, r.readProviderQueue, r.diagnose, r.readDecision,
+		r.readSchedule, r.readCluster, r.readMachine, r.expireMismatch, r.readNode, r.readProtection, planTaints,
+		r.inspectHost, r.verifyJoin, r.recheckHostKey, r.readProviderQueue, r.diagnose, r.readDecision,
 	}
 }
 

@@ -17,9 +17,12 @@ func (s *scope) setHostUnfit() {
 	conditions, known := &s.sm.Status.Conditions, s.knownRefusal()
 	accepted := s.machine != nil && isSetUp(s.machine)
 	switch reason, _ := k0smotron.JoinRefusal(s.joinFailure()); {
+	case s.hasMismatch() && !s.takenOut():
+		s.set(kind, s.condition(kind)) // only recordMismatch and expireMismatch change it
+		return
 	case s.takenOut(), accepted, s.addressChanged(known):
 		if known != nil {
-			meta.RemoveStatusCondition(conditions, v1beta1.ConditionAwaitingProgress) // the next wait gets its own deadline
+			s.forgetRefusal()
 		}
 		known = nil
 	case s.refusesAsUnfit():
@@ -35,6 +38,12 @@ func (s *scope) setHostUnfit() {
 		return
 	}
 	s.set(kind, yes(v1beta1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, k0smotron.JoinRefusalReason(known.Reason))))
+}
+
+func (s *scope) forgetRefusal() {
+	s.sm.Status.Refusal = nil
+	meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1beta1.ConditionHostUnfit)
+	meta.RemoveStatusCondition(&s.sm.Status.Conditions, v1beta1.ConditionAwaitingProgress) // the next wait gets its own deadline
 }
 
 // knownRefusal returns status.refusal, or makes it from a condition that was stored without it.
@@ -73,7 +82,8 @@ func (s *scope) showEarlierRefusal() bool {
 		return false
 	}
 	since := s.sm.Status.Refusal.Since.UTC().Format("2006-01-02 15:04 MST")
-	s.set(v1beta1.ConditionReady, no(v1beta1.ReasonHostRefuses, "Unfit since "+since+": "+s.condition(v1beta1.ConditionHostUnfit).message))
+	unfit := s.condition(v1beta1.ConditionHostUnfit)
+	s.set(v1beta1.ConditionReady, no(unfit.reason, "Unfit since "+since+": "+unfit.message))
 	// Ready may have been True earlier in this reconcile. A new time would cause a status write.
 	if was := meta.FindStatusCondition(s.before.Status.Conditions, v1beta1.ConditionReady); was != nil && was.Status == metav1.ConditionFalse {
 		meta.FindStatusCondition(s.sm.Status.Conditions, v1beta1.ConditionReady).LastTransitionTime = was.LastTransitionTime

@@ -67,7 +67,8 @@ func (r *Reconciler) decideWake(ctx context.Context, s *scope) (_ waking.Decisio
 
 func wakeFacts(s *scope) waking.Facts {
 	f := waking.Facts{
-		Due: s.wantsHost(), ProtectionUnread: s.joinBan().unread, SpecChanged: s.before.Status.ObservedGeneration != s.sm.Generation,
+		Due:              s.wantsHost() || s.host.Unverified != "", // otherwise each answer would reset the delay of the next wake
+		ProtectionUnread: s.joinBan().unread, SpecChanged: s.before.Status.ObservedGeneration != s.sm.Generation, Corrected: s.mismatchEnded,
 		Answers: s.host.Answers || s.kubeletReports(), Silent: s.host.Waiting != "" && !s.kubeletReports(),
 	}
 	if suspension := s.sm.Status.WakeSuspension(); suspension != "" {
@@ -85,7 +86,7 @@ func wakeFacts(s *scope) waking.Facts {
 		f.SilentSince = s.node.Since
 	case reason == k0smotron.KeptByOwner, reason == k0smotron.UnknownCause:
 		f.Refusal = waking.Keep
-	case refused:
+	case refused, s.host.Mismatch():
 		f.Refusal = waking.Busy
 	}
 	return f

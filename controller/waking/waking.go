@@ -52,6 +52,8 @@ type Facts struct {
 	// Resumed reports whether a user has ended the refusal that has Record.Kept, or its unknown cause has
 	// turned out not to be /etc/5spot/keep.
 	Resumed bool
+	// Corrected reports whether a user has ended the cause of a refusal that is Busy.
+	Corrected bool
 	// HeldElsewhere reports whether another ScheduledMachine keeps the host for its owner.
 	HeldElsewhere bool
 	// QueueFull reports whether the host would wait so long for its join that it could fall asleep.
@@ -111,7 +113,7 @@ func (r Record) expire(f Facts, now time.Time) Record {
 	switch {
 	case r.Refused && f.Joined:
 		r = Record{Woken: r.Woken}
-	case r.Refused && passed, r.Kept && f.Resumed:
+	case r.Refused && passed, r.Kept && f.Resumed, r.Refused && !r.Kept && f.Corrected:
 		r = Record{}
 	case !f.Due && passed:
 		r.NextAt = time.Time{}

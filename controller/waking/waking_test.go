@@ -66,12 +66,14 @@ func rules() map[string][]story {
 			{facts: facts{0: off, 11: busy, 30: off, 12*hour + 22: on}, want: []int{10, 12*hour + 21}},
 			{facts: facts{0: off, 11: busy, 30: closed, hour: edited, 61: off, 12*hour + 22: on}, want: []int{10, 12*hour + 21}},
 			{facts: facts{0: off, 11: busy, 20: lent(20), 90: off, 101: on}, want: []int{10, 100}},
+			{facts: facts{0: off, 11: busy, 30: off, hour: {Due: true, Silent: true, Corrected: true}, 61: off, 71: on}, want: []int{10, 70}},
 			// 1.3.0 stored no end of a refusal.
 			{stored: Record{Refused: true}, facts: facts{0: off, 12*hour + 11: on}, want: []int{12*hour + 10}},
 		},
 		"it has refused because of `/etc/5spot/keep`": {
 			{facts: facts{0: kept, 5: off, 12 * hour: closed, 24 * hour: edited, 24*hour + 1: off}},
 			{facts: facts{0: off, 11: busy, 15: kept, 20: busy, 30: off}, want: []int{10}},
+			{facts: facts{0: kept, 5: off, hour: {Due: true, Silent: true, Corrected: true}}},
 			{facts: facts{0: kept, 5: lent(5), 20: off, 31: on}, want: []int{30}},
 			{facts: facts{0: kept, 5: off, hour: {Due: true, Silent: true, Resumed: true}, 71: lent(71)}, want: []int{70}},
 			{facts: facts{0: kept, 5: off, hour: {Resumed: true}, 2 * hour: off, 131: kept, 150: off}, want: []int{130}},

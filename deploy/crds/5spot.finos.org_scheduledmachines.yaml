@@ -1236,9 +1236,13 @@ spec:
                     description: address is the SSH address and port of that host.
                       It is empty for a host from a pool.
                     type: string
+                  hostKey:
+                    description: hostKey is the value of the annotation 5spot.finos.org/host-key
+                      that the host has not proved.
+                    type: string
                   reason:
                     description: reason names the check of the host that has failed,
-                      for example DiskFull.
+                      for example DiskFull or HostKeyMismatch.
                     type: string
                   since:
                     description: since is when the host first refused for this reason.
@@ -2657,9 +2661,13 @@ spec:
                     description: address is the SSH address and port of that host.
                       It is empty for a host from a pool.
                     type: string
+                  hostKey:
+                    description: hostKey is the value of the annotation 5spot.finos.org/host-key
+                      that the host has not proved.
+                    type: string
                   reason:
                     description: reason names the check of the host that has failed,
-                      for example DiskFull.
+                      for example DiskFull or HostKeyMismatch.
                     type: string
                   since:
                     description: since is when the host first refused for this reason.
