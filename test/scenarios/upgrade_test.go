@@ -92,11 +92,18 @@ func TestUpgrade_ChangesNoState(t *testing.T) {
 			d.w.Pass(time.Second)
 			now := d.standing()
 			if state == "other-key" { // 2.0.0 has no record of a mismatch, so the first probe reports it as new
-				now["Stalled since"] = before["Stalled since"]
+				for _, name := range []string{"Stalled since", "HostUnfit", "HostUnfit since"} {
+					now[name] = before[name]
+				}
 			}
 			require.Equal(t, before, now)
 		}
 		require.Equal(t, !renewed, reflect.DeepEqual(machine, d.SM().Status.MachineRef), "whether the Machine is kept")
+		if state == "other-key" {
+			d.awaitCondition("HostUnfit=True/"+v1beta1.ReasonHostKeyMismatch, d.Key().Fingerprint)
+			require.Equal(t, d.recordedKey(), d.SM().Status.Refusal.HostKey)
+			records["refusal"] = d.records()["refusal"]
+		}
 		if !stored.Before2(fixture) {
 			require.Equal(t, records, d.records())
 		}
