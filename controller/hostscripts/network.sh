@@ -59,10 +59,16 @@ uplinks() {
   done
 }
 
-# closed_routes prints a rule for each uplink that forwards only since k0s has turned that on. Frames
-# for a bridged VM stay on their interface. Another network than kube-bridge may need those routes.
+# cards prints the physical interfaces, and the bridges, bonds and VLANs on top of them.
+cards() (
+  cd "$root/sys/class/net" || exit
+  find ./*/device ./*/lower_*/device ./*/lower_*/lower_*/device -prune | cut -d / -f 2 | grep -x '[A-Za-z0-9_.-]*'
+) 2>/dev/null
+
+# closed_routes prints a rule for each interface of its input that forwards only since k0s has turned that
+# on. Frames for a bridged VM stay on their interface. Another network than kube-bridge may need those routes.
 closed_routes() {
-  for link in $(uplinks); do
+  while read -r link; do
     for family in ipv4 ipv6; do
       if [ -z "${others-}" ] && ! grep -qF -e "/$family/conf/all/" -e "/$family/conf/$link/" "$record/forwarding"; then
         echo "meta nfproto $family iifname \"$link\" oifname != \"$link\" oifname != \"kube-bridge\" drop"

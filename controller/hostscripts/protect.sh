@@ -145,6 +145,8 @@ accept_to() { sed "s/.*:.*/ip6 daddr & ${1:+$1 }accept/; s/^[0-9.][0-9.]*\$/ip d
 # firewall prints the rules for connections that pods or the LAN begin. A drop in a table of its own
 # holds, whatever kube-router accepts. The chains run after NAT and IPVS, where a connection with DNAT is
 # one to a Service or to a port of a container, and one without SNAT goes to a pod or Node of the cluster.
+# NodeLocal DNSCache turns off connection tracking for its addresses. A card that is no uplink can be
+# a hotspot, so it still reaches other cards and VPNs, but no containers and VMs.
 firewall() {
   dns=$(name_servers | accept_to 'meta l4proto { 6, 17 } th dport 53')
   cat <<RULES
@@ -158,13 +160,18 @@ table inet fivespot {
     ct status dnat accept
     meta l4proto { 1, 58 } accept
     tcp dport $(kubelet_port) accept
+    ct state untracked meta l4proto { 6, 17 } th dport 53 accept
     $dns
     drop
   }
   chain through_host {
     type filter hook forward priority 200
     ct status confirmed,dnat accept
-    $(closed_routes)
+    $(uplinks | closed_routes)
+    $({ uplinks; cards; } | sed 's/.*/oifname "&" accept/')
+    meta oiftype != ether accept
+    meta oifkind "tun" accept
+    $(cards | closed_routes)
   }
   chain to_networks {
     type filter hook postrouting priority 200

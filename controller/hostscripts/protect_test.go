@@ -112,7 +112,7 @@ func TestProtect_OpensNameServersOfKubelet(t *testing.T) {
 		h.write(t, kubeletConfig, "resolvConf: /run/upstream.conf\n")
 		h.protect(t, "once")
 		require.Equal(t, 2, strings.Count(h.read(t, "loaded"), "ip daddr 10.8.0.1"+port+"ip6 daddr fd00::53"+port), "one for each chain")
-		require.Equal(t, 4, strings.Count(h.read(t, "loaded"), port))
+		require.Equal(t, 5, strings.Count(h.read(t, "loaded"), port), "the fifth is for NodeLocal DNSCache")
 	})
 }
 

@@ -99,3 +99,53 @@ open host 172.17.0.2:80`+clusterWorks))
 		})
 	}
 }
+
+func TestFull_LetsPodsQueryOnlyANodeLocalDNSCache(t *testing.T) {
+	t.Parallel()
+	h := newHostWithRealFirewall(t, Join{Isolation: "Full", KubeletPort: "10250"})
+	require.Equal(t, "53", h.inOffice(t, withNetworks+`start_cluster host 192.0.2.20
+ip link set lo up; ip address add 169.254.20.10/32 dev lo
+busybox httpd -p 53 -h /run/www
+nft 'table ip cache { chain in { type filter hook prerouting priority -300; ip daddr 169.254.20.10 notrack; }
+  chain out { type filter hook output priority -300; ip saddr 169.254.20.10 notrack; }
+  set ports { type inet_service; flags dynamic; }
+  chain arrived { type filter hook input priority 300; meta l4proto udp add @ports { udp dport }; }; }'
+open pod 169.254.20.10:80 192.0.2.20:53
+protect once
+open pod 169.254.20.10:53
+closed pod 169.254.20.10:80 192.0.2.20:53 10.244.0.1:53
+at pod bash -c 'echo >/dev/udp/169.254.20.10/54; echo >/dev/udp/169.254.20.10/53'
+await sh -c 'nft list set ip cache ports | grep -w 53'
+nft list set ip cache ports | grep -ow '5[34]'`))
+}
+
+func TestFull_KeepsTheLANOfASecondCardFromContainersAndVMs(t *testing.T) {
+	t.Parallel()
+	// The guest is behind an interface that is not a bridge.
+	const guests = "172.17.0.2:80 10.0.3.2:80 "
+	for name, test := range map[string]struct {
+		device, open, closed string
+		forwarding           []string
+	}{
+		"card":             {"eth1/device", "", guests, nil},
+		"VLAN of a card":   {"eth1/lower_eth9/device", "", guests, nil},
+		"bridge on a bond": {"eth1/lower_bond0/lower_eth9/device", "", guests, nil},
+		"forwarded before": {"eth1/device", guests, "", []string{"ipv4/conf/eth1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newHostWithRealFirewall(t, Join{Isolation: "Full", KubeletPort: "10250"}, test.forwarding...)
+			h.touch(t, "sys/class/net/"+test.device+"/uevent", "sys/class/net/eth2/device/uevent", `sys/class/net/odd"name/device/uevent`)
+			require.Empty(t, h.inOffice(t, withNetworks+`start_cluster host 192.0.2.20; start_container
+plug_card lab eth1 198.51.100; plug_card hotspot eth2 10.42.0; plug_card guest ve-guest 10.0.3
+nft 'table ip shared { chain leaving { type nat hook postrouting priority 100; ip saddr 10.42.0.0/24 masquerade; }; }'
+open lab `+guests+`
+protect once
+closed lab `+test.closed+`
+open lab `+test.open+`198.51.100.1:8080 10.244.0.2:80
+open hotspot 192.0.2.1:80 198.51.100.2:80
+open container 198.51.100.2:80 10.0.3.2:80
+open vm 192.0.2.1:80`+clusterWorks))
+		})
+	}
+}

@@ -105,6 +105,16 @@ RULES
     ip route add 172.17.0.0/24 via 192.0.2.20'
 }
 
+# plug_card NAME INTERFACE NETWORK connects a LAN with one computer, NETWORK.2, whose router is the host.
+plug_card() {
+  touch "/run/$1"
+  unshare --net="/run/$1" true
+  ip link add "$2" up type veth peer name eth0 netns "/run/$1"
+  ip address add "$3.1/24" dev "$2"
+  at "$1" sh -ec "ip link set eth0 up; ip address add $3.2/24 dev eth0; ip route add default via $3.1"
+  serve "$1"
+}
+
 # The uplink of the host is a bridge with a virtual machine.
 mkdir /run/www
 echo ok >/run/www/index.html
