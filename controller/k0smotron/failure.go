@@ -80,8 +80,9 @@ func ExplainFailure(namespace, failureMessage string) string {
 	case 6, 7, 18, 28, 35, 56, 60: // of curl
 		return "k0s probably cannot be downloaded: a command ended with curl's status " + strconv.Itoa(status) +
 			". Correct downloadURL in spec.bootstrapSpec.spec. On the host, try: curl -fIL URL"
-	case 126, 127: // curl | sh succeeds without input, and `k0s install` is next
-		return "k0s is probably missing on the host: it could not be downloaded, or is not preinstalled. " + withoutInternet +
+	case 126, 127: // of the shell; curl | sh succeeds without input, and `k0s install` is next
+		return "A command of the join is missing or not executable. Check your own commands in spec.bootstrapSpec.spec, such as preK0sCommands. " +
+			"Otherwise k0s is probably missing: it could not be downloaded, or is not preinstalled. " + withoutInternet +
 			". On the host, try: k0s version; curl -fIL https://get.k0s.sh"
 	case hostscripts.StatusK0sExits:
 		return "k0s exits at its start. On the host, the cause is in: sudo journalctl -u k0sworker"

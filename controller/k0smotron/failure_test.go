@@ -21,6 +21,7 @@ func TestExplainFailure(t *testing.T) {
 		exited + "22":  "version in spec.bootstrapSpec.spec is a k0s release. Correct downloadURL",
 		exited + "23":  "cannot be downloaded: a command ended with curl's status 23",
 		exited + "127": "k0s is probably missing",
+		exited + "126": "Check your own commands in spec.bootstrapSpec.spec",
 		exited + "81":  "k0s exits at its start. On the host",
 		exited + "82":  "cgroup v1",
 		exited + "83":  "does not reach the API server",
