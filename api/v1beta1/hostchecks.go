@@ -6,8 +6,12 @@ const (
 	// and hostIsolation Full needs one of them.
 	// The annotation is ignored if the controller finds kube-router's DaemonSet in the child cluster.
 	KubeRouterAnnotation = "5spot.finos.org/kube-router"
+	// FirewallSavedAnnotation with the value "never" on a ScheduledMachine states that the firewall rules
+	// of its host are not saved during a loan. The host then joins even if its iptables would list them
+	// without their ports. Any other value has no effect.
+	FirewallSavedAnnotation = "5spot.finos.org/firewall-saved"
 	// SkippedChecksAnnotation is on the Machine and its bootstrap object; it lists the checks that the
-	// host skips before it joins, because they do not apply to its cluster. The controller sets it.
+	// host skips before it joins, because they do not apply. The controller sets it.
 	SkippedChecksAnnotation = "5spot.finos.org/skipped-checks"
 	// HostKeyAnnotation on a ScheduledMachine is the SSH host key that its host must prove before it
 	// joins. The first successful join records "ADDRESS TYPE FINGERPRINT", which applies at that address

@@ -100,6 +100,9 @@ check_network() {
     refuse "$PORT_IN_USE" "a program uses the kubelet's port $port; set another port in spec.bootstrapSpec (--port in --kubelet-extra-args, or --profile), or ask the owner to free this one"
   fi
   check_firewall
+  if firewalld_blocks_pods; then
+    refuse "$FIREWALL_AT_RISK" "firewalld would cut pods off from the network; run the firewall-cmd commands in docs/start/workstation.md#firewalld-and-ufw, or set spec.hostNetworking to Dedicated"
+  fi
 }
 
 # existing PATH prints the innermost directory of a path that exists.

@@ -173,14 +173,30 @@ would_hide_ports() {
   system "${1}tables-save" -t filter | grep -qE ' -m (tcp|udp|mark) (! )?--'
 } 2>/dev/null </dev/null
 
+# firewalld_blocks_pods reports whether firewalld is known to reject the traffic between pods. Any source
+# may be the pod CIDR. Otherwise pods are in the default zone, to which the policies of Docker and libvirt
+# do not apply. With the backend iptables, the rules of kube-router come first.
+firewalld_blocks_pods() {
+  ! grep -q '^FirewallBackend=iptables' "$root/etc/firewalld/firewalld.conf" || return 1
+  zone=$(system firewall-cmd --get-default-zone) || return 1
+  { system firewall-cmd --list-all-zones && system firewall-cmd --list-all-policies; } | awk -v zone="$zone" -v version="$(system firewall-cmd --version)" '
+    /^[^ \t]/ { name = $1 }
+    /^  target: / { target[name] = $2 }
+    /^  sources: [^ ]/ || /^  interfaces: .*(kube-bridge|cni0|[+*])/ { may_pass = 1 }
+    /^  masquerade: yes/ && name == zone && version ~ /^0/ { may_pass = 1 }
+    /^  (in|e)gress-zones: / && ($2 == "ANY" || index($0 " ", " " zone " ")) { sides[name]++ }
+    sides[name] == 2 && (target[name] == "ACCEPT" || /^\trule .* accept/) { may_pass = 1 }
+    END { exit (may_pass || target[zone] !~ /default|REJECT|DROP/) }'
+} 2>/dev/null </dev/null
+
 # check_firewall refuses if kube-router could change what the firewall does.
 check_firewall() {
   otherwise="or set spec.hostNetworking to Dedicated (docs/start/workstation.md#nftables-rules)"
   for family in ip ip6; do
     if skips "$family-filter"; then
       continue
-    elif [ -n "$(values owner)" ] && would_hide_ports $family; then
-      refuse "$FIREWALL_UNLISTED" "during a loan, its ${family}tables would list the firewall rules without their ports, and saving them would open all ports; upgrade iptables to 1.8.8 or later, $otherwise"
+    elif [ -n "$(values owner)" ] && ! skips saved-rules && would_hide_ports $family; then
+      refuse "$FIREWALL_UNLISTED" "during a loan, its ${family}tables would list the firewall rules without their ports, and saving them would open all ports; if nobody saves them, annotate the ScheduledMachine with 5spot.finos.org/firewall-saved=never; otherwise upgrade iptables to 1.8.8 or later, $otherwise"
     elif survives_restore $family; then
       continue
     elif [ -n "$obstacle" ]; then

@@ -86,7 +86,7 @@ func TestCleanUp_StopsFilteringBridgesAlsoWithNewBridge(t *testing.T) {
 func TestCleanUp_RewritesOnlyTablesThatKubeRouterHasWritten(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
-	h.lend(t, Join{SkippedChecks: []string{CheckIPv6Filter}})
+	h.lend(t, Join{SkippedChecks: []string{CheckIPv6Filter, CheckSavedRules}})
 	h.program(t, "iptables", "echo 'iptables v1.8.7 (nf_tables)'")
 	h.logged(t, "iptables-restore", "")
 	h.logged(t, "ip6tables-restore", "")

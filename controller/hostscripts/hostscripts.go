@@ -107,7 +107,7 @@ type Join struct {
 	// OwnDiskThresholds means that a flag or a worker profile may replace the kubelet's thresholds for
 	// free disk space. Otherwise the host refuses to join if it is below them.
 	OwnDiskThresholds bool
-	// SkippedChecks are those of CheckIPv4Filter, CheckIPv6Filter and CheckDisk that do not apply.
+	// SkippedChecks are the checks that do not apply, such as CheckDisk.
 	SkippedChecks []string
 }
 

@@ -29,7 +29,7 @@ type Child struct {
 	DefaultProfiles []corev1.ConfigMap
 }
 
-// SkippedChecks returns the checks of a host that are known not to apply to its cluster.
+// SkippedChecks returns the checks of a host that are known not to apply to it or to its cluster.
 func SkippedChecks(sm *v1beta1.ScheduledMachine, child Child, now time.Time) []string {
 	var skipped []string
 	rewritten := rewrittenFilters(sm, child.DaemonSets, now)
@@ -42,7 +42,15 @@ func SkippedChecks(sm *v1beta1.ScheduledMachine, child Child, now time.Time) []s
 	if slices.ContainsFunc(child.DefaultProfiles, setsThresholds) {
 		skipped = append(skipped, hostscripts.CheckDisk)
 	}
+	if NeverSavesFirewall(sm) {
+		skipped = append(skipped, hostscripts.CheckSavedRules)
+	}
 	return skipped
+}
+
+// NeverSavesFirewall reports whether FirewallSavedAnnotation lifts the refusal FirewallUnlisted.
+func NeverSavesFirewall(sm *v1beta1.ScheduledMachine) bool {
+	return sm.Annotations[v1beta1.FirewallSavedAnnotation] == "never"
 }
 
 type families struct{ ipv4, ipv6 bool }

@@ -59,3 +59,11 @@ func TestExplainRefusal_NamesMistypedAnnotation(t *testing.T) {
 		require.Equal(t, FirewallAtRisk.Message(), ExplainRefusal(declaring(value), FirewallAtRisk))
 	}
 }
+
+func TestSkippedChecks_SkipsOnlySavedRulesForAFirewallThatIsNeverSaved(t *testing.T) {
+	for value, skipped := range map[string]string{"never": "saved-rules", "": "", "true": "", "false": ""} {
+		sm := &v1beta1.ScheduledMachine{}
+		sm.Annotations = map[string]string{v1beta1.FirewallSavedAnnotation: value}
+		require.Equal(t, skipped, strings.Join(SkippedChecks(sm, Child{}, time.Time{}), " "), value)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -56,13 +57,16 @@ func refusals() map[JoinRefusalReason]refusal {
 			"The machine joins when memory is free"},
 		DiskFull: {hostscripts.StatusDiskFull, "The host's disk is too full for the kubelet to accept pods. " +
 			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
-		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "kube-router would change the host's firewall, which has nftables rules that iptables cannot save and restore. " +
-			"Move those rules to another table, or set spec.hostNetworking to Dedicated" + seeJournal},
+		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "Either firewalld would cut the host's pods off, " +
+			"or kube-router would change nftables rules that iptables cannot save and restore. " +
+			"Run the commands in docs/start/workstation.md#firewalld-and-ufw, or move those rules to another table. " +
+			"In both cases, you can set spec.hostNetworking to Dedicated instead" + seeJournal},
 		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router would change its firewall, " +
 			"because a program is missing, fails or is too old (iptables before 1.8.9). " +
 			"Install, repair or upgrade the program that the journal names, or set spec.hostNetworking to Dedicated" + seeJournal},
 		FirewallUnlisted: {hostscripts.StatusFirewallUnlisted, "During a loan, the host's iptables would list the owner's rules without their ports, " +
-			"and saving them would open all ports. Upgrade iptables on the host, or set spec.hostNetworking to Dedicated" + seeJournal},
+			"and saving them would open all ports. Upgrade iptables on the host, or set spec.hostNetworking to Dedicated. " +
+			"If nobody saves the rules, annotate the ScheduledMachine with " + v1beta1.FirewallSavedAnnotation + "=never instead" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port. " +
 			"Set --port in --kubelet-extra-args in spec.bootstrapSpec, or ask the host's owner to free the port" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
@@ -81,7 +85,8 @@ func refusals() map[JoinRefusalReason]refusal {
 		NoNftables: {hostscripts.StatusNoNftables, "spec.hostIsolation Full needs the program nft and Linux 5.5 or later on the host. " +
 			"Install them, or lower spec.hostIsolation to Files"},
 		WriteFailed: {hostscripts.StatusWriteFailed, "The join cannot install its files on the host. " +
-			"Make /etc and /var/lib writable" + seeJournal},
+			"Make /etc and /var/lib writable, or correct the path in spec.bootstrapSpec.spec.files. " +
+			"If a file .NAME.5spot is left beside that path, it is the owner's original: ask the owner to move it back" + seeJournal},
 		ResetFailed: {hostscripts.StatusResetFailed, "The k0s of an earlier loan cannot be removed from the host" + seeJournal},
 		ToolMissing: {hostscripts.StatusToolMissing, "The host lacks a standard program that the join needs. " +
 			"Install that program" + seeJournal},

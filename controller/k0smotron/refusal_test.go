@@ -35,3 +35,15 @@ func TestFailedPast_FollowsTheOrderOfTheChecks(t *testing.T) {
 		require.Equal(t, past, FailedPast("Process exited with status "+strconv.Itoa(status), OtherK0s), status)
 	}
 }
+
+func TestMessage_NamesEachCauseOfASharedStatus(t *testing.T) {
+	for reason, remedies := range map[JoinRefusalReason][]string{
+		FirewallAtRisk:   {"docs/start/workstation.md#firewalld-and-ufw", "another table"},
+		FirewallUnlisted: {"Upgrade iptables", "5spot.finos.org/firewall-saved=never"},
+		WriteFailed:      {"/etc", "spec.bootstrapSpec.spec.files", ".NAME.5spot"},
+	} {
+		for _, remedy := range remedies {
+			require.Contains(t, reason.Message(), remedy)
+		}
+	}
+}

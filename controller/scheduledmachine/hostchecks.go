@@ -50,24 +50,28 @@ func readChildSettings(ctx context.Context, child *childcluster.Connection) k0sm
 	return k0smotron.Child{DaemonSets: daemonSets.Items, DefaultProfiles: profiles.Items}
 }
 
-// skipsMoreChecks reports whether the host has failed a check that depends on its cluster, and a new
-// Machine would skip a check that this one makes.
+// skipsMoreChecks reports whether the host has failed a check that can be skipped, and a new Machine
+// would skip a check that this one makes.
 func skipsMoreChecks(ctx context.Context, s *scope) bool {
 	reason, _ := k0smotron.JoinRefusal(s.joinFailure())
-	if reason != k0smotron.FirewallAtRisk && reason != k0smotron.FirewallUntested && reason != k0smotron.DiskFull {
+	skippable := []k0smotron.JoinRefusalReason{k0smotron.FirewallAtRisk, k0smotron.FirewallUntested, k0smotron.FirewallUnlisted, k0smotron.DiskFull}
+	if !slices.Contains(skippable, reason) {
 		return false
 	}
 	recorded := strings.Fields(s.machine.GetAnnotations()[v1beta1.SkippedChecksAnnotation])
 	return slices.ContainsFunc(skippedChecks(ctx, s), func(check string) bool { return !slices.Contains(recorded, check) })
 }
 
-// skipsDeclaredCheck reports whether the Machine skips a test of the firewall that KubeRouterAnnotation
-// now asks for. The child cluster can overrule the annotation, and is only read if the two differ.
+// skipsDeclaredCheck reports whether the Machine skips a test of the firewall that the annotations now
+// ask for. The child cluster can overrule KubeRouterAnnotation, and is only read if the two differ.
 func skipsDeclaredCheck(ctx context.Context, s *scope) bool {
+	recorded := strings.Fields(s.machine.GetAnnotations()[v1beta1.SkippedChecksAnnotation])
+	if slices.Contains(recorded, hostscripts.CheckSavedRules) && !k0smotron.NeverSavesFirewall(s.sm) {
+		return true
+	}
 	if s.sm.Annotations[v1beta1.KubeRouterAnnotation] == "" {
 		return false
 	}
-	recorded := strings.Fields(s.machine.GetAnnotations()[v1beta1.SkippedChecksAnnotation])
 	exceeds := func(allowed []string) bool {
 		return slices.ContainsFunc(recorded, func(check string) bool { return check != hostscripts.CheckDisk && !slices.Contains(allowed, check) })
 	}

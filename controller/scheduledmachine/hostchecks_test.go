@@ -30,6 +30,7 @@ func TestJoin_StartsOverWhenAFailedCheckNoLongerApplies(t *testing.T) {
 			metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1beta1.KubeRouterAnnotation, "none")
 			d.management.Put(sm)
 		}},
+		hostscripts.CheckSavedRules: {hostscripts.StatusFirewallUnlisted, func(d *fixture) { d.declareFirewallSaved("never") }},
 		hostscripts.CheckDisk: {hostscripts.StatusDiskFull, func(d *fixture) {
 			d.child.Put(&corev1.ConfigMap{
 				ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "worker-config-default-1.36", Labels: map[string]string{k0smotron.ProfileLabel: "default"}},
@@ -74,4 +75,40 @@ func TestJoin_StartsOverWhenASkippedCheckIsDeclared(t *testing.T) {
 	require.Nil(t, d.machine(), "the host would join untested when the program ends")
 	d.reconcile()
 	require.Equal(t, hostscripts.CheckIPv6Filter, d.machine().GetAnnotations()[v1beta1.SkippedChecksAnnotation])
+}
+
+func (d *fixture) declareFirewallSaved(value string) {
+	sm := d.stored()
+	metav1.SetMetaDataAnnotation(&sm.ObjectMeta, v1beta1.FirewallSavedAnnotation, value)
+	d.management.Put(sm)
+}
+
+func TestJoin_StartsOverWhenTheFirewallMayBeSavedAgain(t *testing.T) {
+	d := newFixture(t)
+	d.declareFirewallSaved("never")
+	d.reconcile()
+	d.refuse(hostscripts.StatusProgramRuns)
+	d.reconcile()
+	require.NotNil(t, d.machine(), "nothing has changed")
+	d.declareFirewallSaved("")
+	d.reconcile()
+	require.Nil(t, d.machine(), "the host would join unchecked when the program ends")
+	d.reconcile()
+	require.Empty(t, d.machine().GetAnnotations()[v1beta1.SkippedChecksAnnotation])
+}
+
+func TestFirewallSavedAnnotation_LeavesALentMachineAlone(t *testing.T) {
+	for before, after := range map[string]string{"": "never", "never": ""} {
+		d := newFixture(t)
+		d.declareFirewallSaved(before)
+		d.reconcile()
+		d.join()
+		machine, remote, hash := d.machine(), d.remoteMachine(), k0smotron.JoinSpec(d.stored())
+		d.declareFirewallSaved(after)
+		d.reconcileUntilStable()
+		require.Equal(t, v1beta1.PhaseActive, d.stored().Status.Phase)
+		require.Equal(t, machine, d.machine())
+		require.Equal(t, remote, d.remoteMachine())
+		require.Equal(t, hash, k0smotron.JoinSpec(d.stored()))
+	}
 }
