@@ -58,24 +58,27 @@ func TestRetry_LendsNoOtherComputer(t *testing.T) {
 }
 
 func TestRetry_RemovesAComputerThatHasJoinedBetweenTwoProbes(t *testing.T) {
-	each(t, map[string]func(hostFixture){
-		"at once": func(hostFixture) {},
-		"after a restart during the removal": func(d hostFixture) {
+	each(t, map[string]func(d, colleague hostFixture){
+		"at once": func(_, _ hostFixture) {},
+		"after a restart during the removal": func(d, colleague hostFixture) {
 			allow := d.answer("delete Machine", sim.Answer{Refuse: errors.New("unavailable")})
 			d.w.Pass(10 * time.Second)
+			colleague.Sleep()
+			allow()
+			d.awaitCondition("HostAway=True/HostAway", "")
 			d.w.KillLeader()
 			d.spec(specOtherHost) // the corrected address must not cancel the removal
 			d.w.Pass(10 * time.Second)
-			allow()
+			colleague.PowerOn()
 			d.w.Await("the Machine is deleted", time.Minute, d.machineDeleted)
 			d.spec(`"infrastructureSpec":{"spec":{"address":"ws-1"}}`)
 		},
-	}, func(_ *testing.T, d hostFixture, _ string, then func(hostFixture)) {
+	}, func(_ *testing.T, d hostFixture, _ string, then func(d, colleague hostFixture)) {
 		colleague := d.refuseAndLeave(10*time.Minute, d.w.StopController)
 		d.await("its Node has registered", func() bool { return d.w.Node(d.Name) != nil })
 		d.w.Pass(10 * time.Second)
 		d.w.StartController(sim.Flags{})
-		then(d)
+		then(d, colleague)
 		d.requireRemoved(colleague)
 	})
 }
@@ -84,6 +87,18 @@ func TestRetry_LendsNoOtherComputerWithoutAScheduledMachine(t *testing.T) {
 	withDesk(t, func(_ *testing.T, d hostFixture) {
 		colleague := d.refuseAndLeave(10*time.Minute, func() { d.forceDelete(); d.w.Pass(5 * time.Second) })
 		d.await("the other computer is clean", func() bool { return d.Machine() == nil && d.w.Node(d.Name) == nil && colleague.Clean() })
+	})
+}
+
+func TestFailedExchange_SparesAMachineAloneThatIsSetUp(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.SetUpTime = 20 * time.Second
+		d.addKnown()
+		d.w.Pass(5 * time.Second)
+		d.forceDelete()
+		d.w.Pass(5 * time.Second)
+		d.Break(sim.NoKeyExchange)
+		d.w.Always("the Machine stays", 10*time.Minute, func() bool { return !d.machineDeleted() })
 	})
 }
 
