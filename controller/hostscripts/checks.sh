@@ -105,13 +105,6 @@ check_network() {
   fi
 }
 
-# existing PATH prints the innermost directory of a path that exists.
-existing() {
-  path=$root$1
-  while [ ! -d "$path/" ]; do path=${path%/*}; done
-  printf '%s/\n' "$path"
-}
-
 # has_less OPTION DIRECTORY PERCENT NEEDED reports whether less than that share of the space (-Pk) or
 # inodes (-Pi) of a disk would be free. Btrfs has no number of inodes.
 has_less() {

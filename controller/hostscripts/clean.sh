@@ -9,14 +9,16 @@
 # in_sandboxes PATTERN prints the matches in the database of containerd.
 in_sandboxes() { tr "\000" "\n" <"$sandboxes" | grep -aoE "$1" | sort -u; } 2>/dev/null
 
-# uninstall_agent tries again, because systemd can be slow to answer during a boot.
+# uninstall_agent tries again, because systemd can be slow to answer during a boot. If the
+# program is deleted or blocked, its files stay, but systemd must not restart it every second.
 uninstall_agent() {
   agent=$root/usr/local/bin/5spot-reclaim-agent
   for _ in 1 2 3; do
     if [ ! -x "$agent" ] || limit 60 "$agent" uninstall; then
-      return
+      break
     fi
   done
+  [ ! -e "$root/var/lib/5spot-reclaim-agent/installed.json" ] || system systemctl disable --now 5spot-reclaim-agent
 }
 
 # remove_pod_networks removes the network namespaces of pods that ran without a mount namespace. The
@@ -65,11 +67,14 @@ reset_path() {
   printf "%s\n" "${path#"$root"}"
 }
 
+# remove_service deletes the service of k0s and its credential, without the help of k0s.
+remove_service() { rm -f "$units/multi-user.target.wants/k0sworker.service" "$unit" "$data_dir/kubelet.conf" "$kubelet_dir"/pki/kubelet-client-*; }
+
 # reset_k0s deletes the service and the directories of k0s, and fails if it is still installed.
 reset_k0s() {
   if owner_has_k0s_controller; then
     # k0s reset would also uninstall the controller, which the owner has installed since the join.
-    rm -f "$unit" "$units/multi-user.target.wants/k0sworker.service" "$data_dir/kubelet.conf" "$kubelet_dir"/pki/kubelet-client-*
+    remove_service
     return
   fi
   unmount_volumes || return 1
@@ -78,9 +83,6 @@ reset_k0s() {
   fi
   # If k0s reset finds a sandbox, it removes every network namespace of the host.
   rm -f "$sandboxes"
-  if [ ! -e "$unit" ] && ! command -v "$k0s" >/dev/null; then
-    return 0
-  fi
   set -- "--data-dir=$(reset_path "$data_dir")"
   if [ -n "$kubelet_option" ]; then
     set -- "$@" "--kubelet-root-dir=$(reset_path "$kubelet_dir")"
@@ -90,11 +92,16 @@ reset_k0s() {
   mkdir -p "$stubs"
   ln -sf /bin/true "$stubs/userdel" || return 1
   limit 180 env PATH="$stubs:$PATH" "$k0s" reset "$@"
+  # If k0s is deleted, cut short or empty, restore_files deletes the directories in the record.
+  if { [ $? -ge 126 ] || [ ! -s "$(command -v "$k0s")" ]; } && has_record && [ ! -e "$root/run/k0s/status.sock" ]; then
+    remove_service
+    rm -rf "$root/run/k0s"
+  fi
   rm -rf "$stubs"
   [ ! -e "$unit" ] && [ ! -e "$data_dir/kubelet.conf" ]
 }
 
-has_record() { [ "$(recorded machine)" = "$machine" ]; }
+has_record() { grep -qsxF "machine $machine" "$record/data"; }
 
 # is_lent_elsewhere reports whether the record names another namespace or cluster. Machines of two
 # teams can have the same name and the same host.
@@ -117,17 +124,38 @@ begin_restore() {
   lock_record
   has_record || return 1
   touch "$record/leaving"
-  if [ -e "$unit" ]; then
+  if [ -s "$unit" ]; then
     cp "$unit" "$record/unit"
+  elif [ ! -L "$unit" ]; then # a power cut has emptied it; a link is a mask of the owner
+    rm -f "$units/multi-user.target.wants/k0sworker.service" "$unit"
   fi
-  limit 5 sync "$record" "$record/leaving" "$record/unit" 2>/dev/null
+  flush "$record" "$record/leaving" "$record/unit"
   load_record
+}
+
+# finish_restore deletes the record once all changes are on the disks. If the variable unrestored has
+# lines, it fails instead, and leaves them in the record for the guard or the next join.
+finish_restore() {
+  rm -rf "$record/private"
+  printf "%s\n" etc opt var/lib var/log "$(recorded directory && recorded program && cut -d " " -f 3- "$record/replaced" 2>/dev/null)" |
+    while IFS= read -r path; do disk_of "$path"; done | sort -u | tr "\n" "\000" | limit 60 xargs -0 sync -f
+  if [ -z "${unrestored-}" ]; then
+    remove_guard
+    return
+  fi
+  printf "%s\n" "$unrestored" | sed "s/^[^ ]* [^ ]* /This file cannot be restored yet: /" | logger -s -t 5spot-join
+  printf "%s\n" "$unrestored" >"$record/unrestored-new" && flush "$record/unrestored-new" && mv "$record/unrestored-new" "$record/unrestored"
+  return 1
 }
 
 # restore_host removes what the record shows to be new. The settings of the network come before the
 # firewall, whose rules keep the LAN from 127.0.0.1 while route_localnet is set.
 restore_host() {
   begin_restore || return 0
+  if [ -e "$record/unrestored" ]; then # a repetition would undo what the owner has changed since
+    restore_rest && finish_restore
+    return
+  fi
   end_idle
   if $installed; then
     stop_k0s
@@ -142,7 +170,7 @@ restore_host() {
   fi
   remove_units
   restore_files
-  remove_guard
+  finish_restore
 }
 
 # clean_up restores the host to its state before it joined, and fails if k0s remains. It removes only
@@ -154,17 +182,16 @@ clean_up() (
     return 0
   fi
   installed=true
-  if ! read_unit || [ -z "$words" ]; then
+  if ! read_unit || [ -z "$words" ] || [ -e "$record/unrestored" ]; then
     installed=false owner=$(recorded machine) owner=${owner:-$machine}
   fi
   if [ "$owner" != "$machine" ]; then
     echo "k0s on this host belongs to ${owner:-its owner}, not to Machine $machine: it is not removed" >&2
-    if has_record && load_record; then
-      remove_units
-      [ ! -s "$record/replaced" ] || restore_replaced
-      remove_guard
-    fi
-    return 0
+    has_record && load_record || return 0
+    remove_units
+    [ ! -s "$record/replaced" ] || unrestored=$(restore_replaced)
+    finish_restore
+    return
   fi
   if $installed; then
     kill_kubelet
@@ -176,7 +203,8 @@ clean_up() (
     stop_k0s
     uninstall_agent
     reset_k0s
-  else
+  else # a power cut can leave parts of a record, which is valid only with the name of a Machine
     uninstall_agent
+    rm -rf "$units/multi-user.target.wants/5spot-guard.service" "$units/5spot-guard.service" "$record"
   fi
 ) </dev/null

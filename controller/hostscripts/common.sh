@@ -5,6 +5,7 @@
 # The clean-up command puts these three files between apostrophes, for the login shell of the host.
 # So their code has no apostrophe, and no two backslashes in a row, which fish would turn into one.
 export LC_ALL=C PATH="$PATH:/usr/local/bin:/usr/sbin:/sbin"
+umask 022
 # record has the scripts, and the state of the host before the join. It exists while the host is lent.
 record=$root/var/lib/5spot-host units=$root/etc/systemd/system
 backslash=$(printf "\134")
@@ -40,6 +41,19 @@ recorded() { sed -n "s/^$1 //p" "$record/data" 2>/dev/null; }
 # resolved PATH prints a path without symbolic links.
 resolved() { readlink -f "$1" || printf "%s\n" "$1"; }
 
+# existing PATH prints the innermost directory of a path that exists.
+existing() {
+  path=$root$1
+  while [ ! -d "$path/" ]; do path=${path%/*}; done
+  printf "%s/\n" "$path"
+}
+
+# disk_of PATH prints the mount point of the file system that a path is, or would be, on.
+disk_of() { df -P "$(existing "/$1")" | sed -n "2s/^[^%]*% *//p"; }
+
+# flush PATH... writes those files and directories that exist to the disk.
+flush() { limit 60 find "$@" -maxdepth 0 ! -type l -exec sync {} + 2>/dev/null || true; }
+
 # mount_name PATH prints a path as /proc/mounts has it.
 mount_name() { resolved "$1" | sed "s/[\]/&134/g; s/ /$backslash${backslash}040/g"; }
 
@@ -52,13 +66,13 @@ mounts_at() {
 }
 
 # read_unit reads the options of k0s from its service of systemd or OpenRC, or from the copy that an
-# interrupted clean-up has left. It fails if there is neither.
+# interrupted clean-up has left in a valid record. It fails if there is neither.
 read_unit() {
   owner="" k0s=k0s cgroup_root="" data_dir=/var/lib/k0s kubelet_option="" unit=$units/k0sworker.service
   if [ ! -e "$unit" ]; then
     unit=$root/etc/init.d/k0sworker
   fi
-  words=$(cat "$unit" 2>/dev/null || cat "$record/unit" 2>/dev/null) || return 1
+  words=$(grep -s . "$unit" || { [ -e "$record/data" ] && grep -s . "$record/unit"; }) || [ -e "$unit" ] || return 1
   set -f
   for word in $(printf %s "$words" | tr -d \"); do
     case $word in

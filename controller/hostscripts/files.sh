@@ -22,17 +22,18 @@ taken_by_reset() {
 is_there() { [ -e "$1" ] || [ -L "$1" ]; }
 
 # copy_files FROM TO copies the files and links named on its input that exist in FROM but not in TO.
-# Image bundles are large, so it links them where possible.
+# Image bundles are large, so it links them where possible. A copy gets its name once it is complete.
 copy_files() {
   while IFS= read -r file; do
     if { [ ! -f "$1$file" ] && [ ! -L "$1$file" ]; } || is_there "$2$file"; then
       continue
     fi
     mkdir -p "$2${file%/*}"
+    copy=$(aside "$2$file")-new
     case $file in
-      */images/*) ln "$1$file" "$2$file" 2>/dev/null || cp -pP "$1$file" "$2$file" ;;
-      *) cp -pP "$1$file" "$2$file" ;;
-    esac || return 1
+      */images/*) ln -f "$1$file" "$copy" 2>/dev/null || cp -pP "$1$file" "$copy" ;;
+      *) cp -pP "$1$file" "$copy" ;;
+    esac && flush "$copy" && mv "$copy" "$2$file" || return 1
   done
 }
 
@@ -95,6 +96,9 @@ record_files() {
   recorded directory | while IFS= read -r path; do
     find "$root$path" -type d -exec stat -c '%a %u:%g %n' {} + 2>/dev/null
   done >"$record/directories"
+  { user_files && values overwritten; } | while IFS= read -r path; do
+    printf '%s %s\n' "$(disk_of "$path")" "$path"
+  done >"$record/disks"
   taken_by_reset | copy_files "$root" "$record/kept"
 }
 
@@ -109,19 +113,31 @@ user_files() {
 # place SOURCE PATH CHECKSUM only renames an earlier file or link, which so keeps its owner and attributes.
 # The content and a line "old|new CHECKSUM PATH" in the list "replaced" are on the disk before that.
 place() {
-  target=$root$2 original=$(aside "$root$2") mode=$(stat -Lc %a "$1") age=new
+  target=$root$2 original=$(aside "$root$2") mode=0$(stat -Lc %a "$1") user=$(id -u):$(id -g) age=new
   if is_there "$original" || [ -d "$target" ] || [ -c "$target" ]; then
     return 1
   elif is_there "$target"; then
     age=old
   fi
+  if [ -f "$target" ] && [ ! -L "$target" ] && [ "$3" != unknown ]; then # k0s stays root's
+    user=$(stat -c %u:%g "$target") mode=$(printf %o $((mode & (0$(stat -c %a "$target") | 0111))))
+  fi
   list_missing "$2" >>"$record/uploads"
   printf '%s %s %s\n' $age "$3" "$2" >>"$record/replaced" || return 1
-  [ -d "${target%/*}/" ] || install -d -m "$mode" "${target%/*}" || return 1
-  install -m "$mode" "$1" "$original-new" || return 1
-  limit 60 sync "$record/replaced" "$original-new" 2>/dev/null
+  flush "$record/uploads" "$record/replaced"
+  [ -d "${target%/*}/" ] || install -d -m 700 "${target%/*}" || return 1
+  open_directories "$2" $((0$mode & 044))
+  install -m "$mode" -o "${user%:*}" -g "${user#*:}" "$1" "$original-new" || return 1
+  flush "$original-new"
   [ $age = new ] || mv "$target" "$original" || return 1
   mv "$original-new" "$target"
+}
+
+# open_directories PATH BITS lets those with these read bits also enter the new directories of a path.
+open_directories() {
+  while set -- "${1%/*}" "$2" && grep -qxF "directory $1" "$record/uploads"; do
+    chmod "$(printf %o $((0$(stat -c %a "$root$1") | $2 | $2 >> 2)))" "$root$1"
+  done
 }
 
 # list_missing PATH prints the directories that a new file needs, for remove_uploads.
@@ -150,28 +166,47 @@ place_files() {
 note_download() {
   file=$(recorded program)
   if grep -qxF "old unknown $file" "$record/replaced"; then
+    flush "$root$file"
     printf 'old %s %s\n' "$(checksum "$file")" "$file" >>"$record/replaced"
   fi
 }
 
-# restore_replaced can run twice. A file that was edited during the loan stays, or is renamed if
-# there was an earlier one.
-restore_replaced() {
-  sed '1!G;h;$!d' "$record/replaced" | while IFS= read -r line; do
-    age=${line%% *} sum=${line#* } sum=${sum%% *} file=${line#* * }
-    target=$root$file original=$(aside "$root$file") now=$(checksum "$file")
-    rm -f "$original-new"
-    if [ "$age" = old ] && ! is_there "$original"; then
-      continue
-    elif [ "$sum" = unknown ] || [ "$sum" = "$now" ]; then
-      [ "$age" = old ] || rm -f "$target"
-    elif [ "$age" = old ] && is_there "$target"; then
-      mv "$target" "$target.5spot-$now" || continue
-      logger -t 5spot-join -- "$file is restored; the version that was edited during the loan is $file.5spot-$now"
+# restore_file AGE CHECKSUM PATH can run twice. A file that was edited during the loan stays, or is
+# renamed if there was an earlier one. It fails while the file system is read-only or not mounted.
+restore_file() {
+  target=$root$3 original=$(aside "$root$3") now=$(checksum "$3")
+  rm -f "$original-new"
+  if [ "$1" = kept ]; then
+    printf '%s\n' "$3" | copy_files "$record/kept" "$root"
+  elif ! is_there "$target" && ! is_there "$original"; then
+    ! is_new disks "$(disk_of "$3") $3"
+  elif [ "$1" = new ]; then
+    [ "$2" != "$now" ] || rm -f "$target"
+  elif is_there "$original"; then
+    if [ "$2" != unknown ] && [ "$2" != "$now" ] && is_there "$target"; then
+      mv "$target" "$target.5spot-$now" || return
+      logger -t 5spot-join -- "$3 is restored; the version that was edited during the loan is $3.5spot-$now"
     fi
-    [ "$age" = new ] || mv -f "$original" "$target"
-  done
+    mv -f "$original" "$target"
+  fi
 } 2>/dev/null
+
+# restore_each calls restore_file for the lines of its input, and prints those for which it fails.
+restore_each() {
+  while IFS= read -r line; do
+    sum=${line#* }
+    restore_file "${line%% *}" "${sum%% *}" "${sum#* }" || printf '%s\n' "$line"
+  done
+}
+
+restore_replaced() { sed '1!G;h;$!d' "$record/replaced" 2>/dev/null | restore_each; }
+
+# restore_rest tries the files again that a clean-up could not restore, and fails if nothing changes.
+restore_rest() {
+  unrestored=$(restore_each <"$record/unrestored")
+  [ -n "$unrestored" ] || grep '^directory ' "$record/uploads" | sort -r | remove_uploads
+  [ -z "$unrestored" ] || [ "$unrestored" != "$(cat "$record/unrestored")" ]
+}
 
 # is_new LIST LINE reports whether a line is missing from a list of the record. It fails without that
 # list, so that nothing is removed on a guess.
@@ -184,6 +219,7 @@ is_new() {
 remove_token() {
   token=$(recorded token)
   if [ -n "$token" ] && [ ! -e "$record/token-removed" ] && rm -f "$root$token"; then
+    flush "$root${token%/*}/"
     touch "$record/token-removed"
   fi
 }
@@ -257,11 +293,11 @@ restore_files() {
     recorded created | while IFS= read -r file; do remove_new "rm -f" "$file"; done
     empty_directories
   fi
-  restore_replaced
+  unrestored=$(restore_replaced)
   # An installer that is killed at its start leaves this, and no agent that could uninstall it.
   rm -f "$root/var/lib/5spot-reclaim-agent/servers"
   restore_directories
-  (cd "$record/kept" 2>/dev/null && find . ! -type d | cut -c 2-) | copy_files "$record/kept" "$root"
+  unrestored=$(printf '%s\n' "$unrestored" | grep . ; cd "$record/kept" 2>/dev/null && find . ! -type d | sed 's/^./kept - /' | restore_each)
   # k0smotron derives this file from a key that it uploads for a control plane behind an ingress.
   if grep -q ' /etc/haproxy/certs/server.key$' "$record/uploads"; then
     rm -f "$root/etc/haproxy/certs/server.pem"

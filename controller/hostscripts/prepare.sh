@@ -24,6 +24,7 @@ reset_left_over() {
   new_files=$(values token && values uploaded)
   printf '%s\n' "$new_files" | copy_files "$root" "$here/kept"
   if ! clean_up; then
+    [ ! -e "$record/unrestored" ] || refuse "$WRITE_FAILED" "$(sed 's/^[^ ]* [^ ]* //; q' "$record/unrestored") is not yet restored after the last loan; mount its file system, and make it writable"
     refuse "$RESET_FAILED" "k0s is still installed for an earlier Machine, because k0s reset failed or a volume cannot be unmounted"
   fi
   printf '%s\n' "$new_files" | copy_files "$here/kept" "$root"
@@ -54,7 +55,9 @@ write_record() {
   record_network
   record_files || return 1
   k0s_files | except "$(taken_by_reset)" | cut -c "$((${#root} + 1))-" | copy_files "$root" "$record/kept" || return 1
-  echo "machine $machine" >>"$record/data"
+  values uploaded | while IFS= read -r path; do flush "$root$path"; done
+  flush "$record"/*
+  echo "machine $machine" >>"$record/data" && flush "$record/data" "$record"
 }
 
 install_units() {
@@ -72,8 +75,7 @@ install_units() {
   fi
   install_protection || return 1
   install_guard || return 1
-  limit 20 sync "$record"/* "$drop_ins"/* "$units"/*.slice "$units"/5spot-*.service 2>/dev/null
-  return 0
+  flush "$record/data" "$record"/private/opt/containerd/bin/* "$drop_ins"/* "$units"/*.slice "$units"/5spot-*.service
 }
 
 # undo STATUS TEXT refuses after the host has been changed.

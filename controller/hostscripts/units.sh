@@ -12,7 +12,7 @@ install_slice() {
   if owner_has_kubernetes || [ -e "$units/$slice" ] || ! stop_slice $slice; then
     slice=5spot.slice
   fi
-  echo "slice $slice" >>"$record/data"
+  echo "slice $slice" >>"$record/data" && flush "$record/data"
   tee "$units/$slice" >"$units/$slice.slice" <<UNIT || return 1
 [Unit]
 Description=Cluster to which 5-Spot has lent this machine
@@ -214,6 +214,7 @@ remove_units() {
 }
 
 # remove_guard is the last step of a clean-up. A guard that runs the clean-up itself ends afterwards.
+# Deleting "data" invalidates the whole record in one step.
 remove_guard() {
   if [ -z "${in_guard-}" ]; then
     system systemctl stop 5spot-guard.service 2>/dev/null

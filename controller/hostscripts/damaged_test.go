@@ -1,0 +1,88 @@
+package hostscripts
+
+import (
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestCleanUp_CompletesWithDamagedK0s(t *testing.T) {
+	long(t)
+	t.Parallel()
+	for name, damage := range map[string]string{
+		"k0s is empty":                ": >opt/k0s",
+		"k0s is deleted":              "rm opt/k0s",
+		"k0s is cut short":            `printf '#!/bin/sh\nkill -SEGV $$\n' >opt/k0s`,
+		"the unit is empty":           ": >" + unitPath,
+		"only its copy has the unit":  "cp " + unitPath + " var/lib/5spot-host/unit; : >" + unitPath,
+		"the unit and copy are empty": ": >var/lib/5spot-host/unit; : >" + unitPath,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newWorkstation(t, os.Getenv("PATH"))
+			h.write(t, "var/lib/k0s/images/site.tar", "of the owner")
+			before := h.tree(t)
+			join := Join{Created: []string{"/opt/k0s"}, Directories: []string{"/var/lib/k0s"}}
+			h.lend(t, join)
+			status, output := h.sh(t, "-ec", `cd "$0"; cp usr/local/bin/k0s opt; sed -i s,usr/local/bin,opt, `+unitPath+"; "+damage, h.root)
+			require.Zero(t, status, output)
+			h.cleanUp(t, "ws-1")
+			require.Equal(t, before, h.tree(t))
+			h.lend(t, join)
+		})
+	}
+}
+
+func TestCleanUp_WithDamagedK0sKeepsVolumesAndRunningK0s(t *testing.T) {
+	t.Parallel()
+	for _, obstacle := range []string{"proc/mounts", "run/k0s/status.sock"} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.lend(t, Join{Directories: []string{"/var/lib/k0s"}})
+		h.touch(t, "usr/local/bin/k0s", "var/lib/k0s/kubelet/volume/data")
+		h.write(t, obstacle, "/dev/sdb "+h.root+"/var/lib/k0s/kubelet/volume ext4 rw 0 0\n")
+		h.cleanUp(t, "ws-1")
+		require.True(t, h.has("var/lib/k0s/kubelet/volume/data"), obstacle)
+		h.requireLent(t, true, obstacle)
+	}
+}
+
+func TestCleanUp_WithoutRecordDeletesNothingOfK0s(t *testing.T) {
+	t.Parallel()
+	for name, unit := range map[string]string{
+		"k0s is deleted":    "ExecStart=/nonexistent/k0s --labels=k0smotron.io/machine-name=ws-1\n",
+		"the unit is empty": "",
+	} {
+		h := newLentHost(t, os.Getenv("PATH"))
+		h.write(t, unitPath, unit)
+		h.touch(t, "var/lib/k0s/kubelet.conf", "run/a")
+		before := h.tree(t)
+		h.cleanUp(t, "ws-1")
+		require.Equal(t, before, h.tree(t), name)
+	}
+}
+
+// With a k0s of its own, the host would lose its image bundles to another reset.
+func TestCleanUp_IgnoresHalfDeletedRecord(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.write(t, "var/lib/k0s/images/site.tar", "of the owner")
+	before := h.tree(t)
+	for _, joins := range []bool{false, true} {
+		h.write(t, "var/lib/5spot-host/unit", "ExecStart="+h.root+"/usr/local/bin/k0s --labels=k0smotron.io/machine-name=ws-1\n")
+		if joins {
+			h.lend(t, Join{Directories: []string{"/var/lib/k0s"}})
+		}
+		h.cleanUp(t, "ws-1")
+		require.Equal(t, before, h.tree(t))
+	}
+}
+
+func TestCleanUp_DisablesAgentWhoseProgramIsDeleted(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	h.touch(t, "var/lib/5spot-reclaim-agent/installed.json")
+	h.cleanUp(t, "ws-1")
+	require.Contains(t, h.read(t, "calls"), "systemctl disable --now 5spot-reclaim-agent\n")
+}
