@@ -157,7 +157,7 @@ exec env PATH="${PATH#*:}" runc "$@"
 SCRIPT
 
 # hide_files prints the settings that make the hidden directories empty and read-only, except for the
-# directories of k0s in them. /tmp has the sockets of X11 and ssh-agent.
+# directories of k0s and the user's files in them. /tmp has the sockets of X11 and ssh-agent.
 hide_files() {
   echo PrivateTmp=yes
   printf '%s\n' "$hidden" | sed 's/$/:ro/; s/.* .*/"&"/; s/^/TemporaryFileSystem=/'
@@ -168,6 +168,12 @@ hide_files() {
     if is_hidden "$path"; then
       mkdir -p "$root$path"
       printf 'BindPaths="%s"\n' "$path"
+    fi
+  done
+  user_files | grep -v '[[:cntrl:]]' | grep -vF "$(echo // && values k0s-directory | sed 's|$|/|')" | while IFS= read -r path; do
+    real=$(resolved "$(existing "$path")")
+    if is_hidden "$path" || is_hidden "${real#"$root"}"; then
+      printf '%s\n' "$path" | sed 's/["\]/\\&/g; s/%/%%/g; s/.*/BindReadOnlyPaths="-&"/'
     fi
   done
 }

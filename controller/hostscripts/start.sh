@@ -53,6 +53,7 @@ check_download() {
   if [ -n "$url" ] && [ ! -x "$root$(recorded program)" ] && is_unreachable "$url"; then
     fail $NO_DOWNLOAD "the download server for k0s does not answer"
   fi
+  [ -z "$url" ] || touch "$root$(recorded program)" 2>/dev/null # the download would use root's umask
 }
 
 has_credential() { [ -s "$data_dir/kubelet.conf" ]; }

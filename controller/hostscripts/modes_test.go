@@ -1,0 +1,115 @@
+package hostscripts
+
+import (
+	"io/fs"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/agent/proctest"
+)
+
+// stage uploads one of the user's files with the mode of its entry.
+func (h host) stage(t *testing.T, join *Join, path string, mode fs.FileMode) {
+	t.Helper()
+	h.write(t, StagedPath(len(join.Files)), clusters)
+	require.NoError(t, os.Chmod(h.root+StagedPath(len(join.Files)), mode))
+	join.Files = append(join.Files, path)
+}
+
+func (h host) stat(t *testing.T, path string) (mode fs.FileMode, owner [2]uint32) {
+	t.Helper()
+	info, err := os.Lstat(h.root + path)
+	require.NoError(t, err)
+	system := info.Sys().(*syscall.Stat_t)
+	return info.Mode().Perm(), [2]uint32{system.Uid, system.Gid}
+}
+
+func TestFiles_KeepOwnerAndGrantOnlyWhatBothModesAllow(t *testing.T) {
+	t.Parallel()
+	proctest.NeedRoot(t)
+	onEachShell(t, func(t *testing.T, path string) {
+		h, join := newWorkstation(t, path), Join{Program: "/opt/k0s", Overwritten: "/opt/k0s"}
+		files := map[string]struct{ old, entry, want fs.FileMode }{
+			"/etc/private": {0o600, 0o644, 0o600}, "/etc/secret": {0o664, 0o640, 0o640}, "/etc/fixed": {0o444, 0o666, 0o444},
+			"/etc/script": {0o644, 0o755, 0o755}, "/etc/text": {0o755, 0o644, 0o644},
+		}
+		for path, modes := range files {
+			h.write(t, path, "of the owner")
+			require.NoError(t, os.Chown(h.root+path, 4711, 4712))
+			require.NoError(t, os.Chmod(h.root+path, modes.old))
+			h.stage(t, &join, path, modes.entry)
+		}
+		require.NoError(t, os.Symlink("private", h.root+"/etc/link"))
+		h.stage(t, &join, "/etc/link", 0o644)
+		require.NoError(t, os.Link(h.root+"/etc/script", h.root+"/opt/k0s"))
+		h.lend(t, join)
+		for path, modes := range files {
+			mode, owner := h.stat(t, path)
+			require.Equal(t, modes.want, mode, path)
+			require.Equal(t, [2]uint32{4711, 4712}, owner, path)
+		}
+		for _, path := range []string{"/etc/link", "/opt/k0s"} {
+			mode, owner := h.stat(t, path)
+			require.EqualValues(t, 0o644, mode, path)
+			require.Zero(t, owner, path)
+		}
+	})
+}
+
+func TestFiles_NewDirectoryIsOpenToTheirReaders(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h, join := newWorkstation(t, path), Join{}
+		require.NoError(t, os.Chmod(h.root+"/opt", 0o700))
+		h.stage(t, &join, "/opt/private/a", 0o600)
+		h.stage(t, &join, "/opt/group/a", 0o660)
+		h.stage(t, &join, "/opt/mixed/a", 0o600)
+		h.stage(t, &join, "/opt/mixed/public/a", 0o666)
+		h.lend(t, join)
+		for path, want := range map[string]fs.FileMode{"": 0o700, "private": 0o700, "group": 0o750, "mixed": 0o755, "mixed/public": 0o755} {
+			mode, _ := h.stat(t, "/opt/"+path)
+			require.Equal(t, want, mode, path)
+		}
+	})
+}
+
+func TestJoin_DoesNotDependOnUmask(t *testing.T) {
+	t.Parallel()
+	modes := func(umask string) map[string]fs.FileMode {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.program(t, "sh", `cd "$OLDPWD"; umask `+umask+`; exec /bin/sh "$@"`)
+		h.lend(t, Join{Idle: true, HasOwner: true, Files: []string{"/etc/new/a/b"}, Program: "/opt/k0s", Download: "https://files.test/k0s"})
+		status, output := h.sh(t, h.root+"/var/lib/5spot-host/start.sh", "download", h.root)
+		require.Zero(t, status, output)
+		h.sh(t, "-c", `echo downloaded >"$0/opt/k0s"`, h.root)
+		found := map[string]fs.FileMode{}
+		for path := range h.tree(t) {
+			found[path], _ = h.stat(t, "/"+path)
+		}
+		return found
+	}
+	require.Equal(t, modes("077"), modes("0"))
+}
+
+func TestIsolation_ShowsOnlyFilesOfUserInHiddenDirectories(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.touch(t, "var/roothome/.profile", "home/ada/.profile")
+		require.NoError(t, os.Symlink("var/roothome", h.root+"/root"))
+		h.lend(t, Join{Isolation: "Files", Directories: []string{"/home/k0s"}, Files: []string{
+			"/root/.docker/new/config.json", `/home/ada/a "b" %h\`, "/home/ada/\rUser=ada", "/home/k0s/kubelet/config.json", "/etc/pip.conf",
+		}})
+		var shown []string
+		for line := range strings.Lines(h.read(t, "etc/systemd/system/k0sworker.service.d/10-5spot-mounts.conf")) {
+			if path, found := strings.CutPrefix(line, "BindReadOnlyPaths="); found {
+				shown = append(shown, strings.TrimSpace(path))
+			}
+		}
+		require.Equal(t, []string{`"-/root/.docker/new/config.json"`, `"-/home/ada/a \"b\" %%h\\"`}, shown)
+	})
+}
