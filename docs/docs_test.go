@@ -24,6 +24,7 @@ func TestNames_HaveOneAnchor(t *testing.T) {
 		"on-call.md": slices.Concat(alerts(t),
 			constants(t, "../api/v1beta1/*.go", "Reason"),
 			constants(t, "../api/v1beta1/*.go", "Condition"),
+			constants(t, "../controller/status/verdict.go", ""),
 			constants(t, "../controller/emergency/refuse.go", "")),
 		"reference/agent.md": constants(t, "../agent/installer/refusal.go", "Reason"),
 	} {
