@@ -50,7 +50,8 @@ func TestReplacement_SparesAMachineWhoseProviderIDIsCopied(t *testing.T) {
 
 func TestDrain_IsNotCutShortByANewList(t *testing.T) {
 	for _, list := range []string{`"killIfCommands":["idea"`, `"killIfCommands":["idea",""`} { // the second keeps AgentReady False
-		withLent(t, `"nodeDrainTimeout":"2h",`+list+`]`, func(_ *testing.T, d hostFixture) {
+		withLent(t, `"nodeDrainTimeout":"2h"`, func(_ *testing.T, d hostFixture) {
+			d.spec(list + `]`) // with an invalid entry, the host would not have joined
 			d.beginDrain()
 			d.w.Pass(11 * time.Minute)
 			d.answer("patch ConfigMap", sim.Answer{Delay: time.Second})

@@ -46,7 +46,7 @@ func incidents() []incident {
 		incident{name: "the agent's image cannot be pulled", early: true}.with(sim.NoAgentImage),
 		incident{name: "the agent never starts, or finds no credential", early: true}.with(sim.AgentDead),
 		incident{name: "the agent dies while pods run"}.with(sim.AgentDead),
-		{name: "the list gets one invalid entry and 200 additional entries", each: do(addBadEntries)},
+		{name: "the list gets one invalid entry and 200 additional entries", each: do(addBadEntries), repair: do(removeInvalidEntry)},
 		{name: "a lost management cluster has left its ConfigMaps", early: true, each: leaveConfigMap},
 		{name: "a second ScheduledMachine has the same address", each: addTwin, repair: deleteTwin},
 		{name: "the child cluster is restored from a backup", strike: restoreChild},
@@ -103,6 +103,12 @@ func addBadEntries(h *sim.Host) {
 		for i := range 200 {
 			sm.Spec.KillIfCommands = append(sm.Spec.KillIfCommands, fmt.Sprint("tool-", i))
 		}
+	})
+}
+
+func removeInvalidEntry(h *sim.Host) {
+	h.Edit(func(sm *v1beta1.ScheduledMachine) {
+		sm.Spec.KillIfCommands = slices.DeleteFunc(sm.Spec.KillIfCommands, func(entry string) bool { return entry == "kubelet" })
 	})
 }
 
