@@ -12,14 +12,7 @@ backslash=$(printf "\134")
 
 # limit SECONDS COMMAND... runs a command with a timeout, because k0smotron waits for it and has few
 # workers.
-limit() {
-  if command -v timeout >/dev/null; then
-    timeout "$@"
-  else
-    shift
-    "$@"
-  fi
-}
+limit() { timeout "$@"; }
 
 # system PROGRAM ARGUMENT... runs a program of the host for at most 100 s; systemd kills a service
 # that has not stopped after 90 s. It returns 127 if the host does not have the program.

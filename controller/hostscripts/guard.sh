@@ -80,7 +80,7 @@ keep_iptables() {
     return
   fi
   cp "$original" "$copy.$$" || return
-  limit 5 sync "$copy.$$"
+  flush "$copy.$$"
   mv "$copy.$$" "$copy"
 }
 
@@ -120,7 +120,7 @@ compare_uid() {
   uid=${uid%%\"*}
   if [ ! -s "$record/node" ]; then
     echo "$uid" >"$record/node"
-    limit 5 sync "$record/node"
+    flush "$record/node"
   fi
   node=present
   if [ -s "$record/node" ] && [ "$(cat "$record/node")" != "$uid" ]; then
@@ -378,7 +378,7 @@ before_k0s() {
     ask_owner || return 1
     printf 'hostname %s\n' "$(uname -n)" >>"$record/data"
     rm -rf "$root/run/5spot-join"
-    limit 10 sync "$units/k0sworker.service" "$record/data"
+    flush "$units/k0sworker.service" "$record/data"
   fi
   prepare_slice
   return 0

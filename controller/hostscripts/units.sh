@@ -60,11 +60,7 @@ prepare_slice() {
 # their memory, and so does k0s to stop, just when the owner starts to use it.
 end_idle() {
   for slice in $(recorded slice); do
-    for file in "$root/sys/fs/cgroup/$slice"*/cpu.idle "$root/sys/fs/cgroup/cpu/$slice"*/cpu.idle; do
-      if [ -e "$file" ]; then
-        echo 0 >"$file"
-      fi
-    done
+    write_existing 0 "$root/sys/fs/cgroup/$slice"*/cpu.idle "$root/sys/fs/cgroup/cpu/$slice"*/cpu.idle
   done
 }
 
