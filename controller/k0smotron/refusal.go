@@ -43,18 +43,17 @@ type refusal struct {
 	message string
 }
 
+const seeJournal = ". On the host, the details are in: sudo journalctl -t 5spot-join"
+
 func refusals() map[JoinRefusalReason]refusal {
-	const seeJournal = ". On the host, the details are in: sudo journalctl -t 5spot-join"
 	return map[JoinRefusalReason]refusal{
 		ProgramRuns: {hostscripts.StatusProgramRuns, "A program of spec.killIfCommands runs on the host. " +
 			"The machine joins when the program exits. On the host, sudo journalctl -t 5spot-join names the process"},
 		KeptByOwner: {hostscripts.StatusKept, "The owner has created /etc/5spot/keep on the host. " +
 			"The machine joins when that file is deleted"},
 		HostUnchecked: {hostscripts.StatusUnchecked, "The check of the host before the join did not pass" + seeJournal},
-		OnBattery: {hostscripts.StatusOnBattery, "The host runs on battery. " +
-			"The machine joins when the host is plugged in"},
-		MemoryInUse: {hostscripts.StatusMemoryInUse, "The owner's programs leave pods less than 256Mi of memory. " +
-			"The machine joins when memory is free"},
+		OnBattery: {hostscripts.StatusOnBattery, "The host runs on battery. The machine joins when the host is plugged in"},
+		MemoryInUse: {hostscripts.StatusMemoryInUse, "The owner's programs leave pods less than 256Mi of memory. The machine joins when memory is free"},
 		DiskFull: {hostscripts.StatusDiskFull, "The host's disk is too full for the kubelet to accept pods. " +
 			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "Either firewalld would cut the host's pods off, " +
@@ -84,12 +83,11 @@ func refusals() map[JoinRefusalReason]refusal {
 			"Choose another directory in spec.bootstrapSpec" + seeJournal},
 		NoNftables: {hostscripts.StatusNoNftables, "spec.hostIsolation Full needs the program nft and Linux 5.5 or later on the host. " +
 			"Install them, or lower spec.hostIsolation to Files"},
-		WriteFailed: {hostscripts.StatusWriteFailed, "The join cannot install its files on the host. " +
+		WriteFailed: {hostscripts.StatusWriteFailed, "The join cannot install its files on the host, or restore those of the last loan. " +
 			"Make /etc and /var/lib writable, or correct the path in spec.bootstrapSpec.spec.files. " +
 			"If a file .NAME.5spot is left beside that path, it is the owner's original: ask the owner to move it back" + seeJournal},
 		ResetFailed: {hostscripts.StatusResetFailed, "The k0s of an earlier loan cannot be removed from the host" + seeJournal},
-		ToolMissing: {hostscripts.StatusToolMissing, "The host lacks a standard program that the join needs. " +
-			"Install that program" + seeJournal},
+		ToolMissing: {hostscripts.StatusToolMissing, "The host lacks a standard program that the join needs. Install that program" + seeJournal},
 		HostNotWritable: {0, "The SSH user may not write to the host. " +
 			"A user other than root needs useSudo in spec.infrastructureSpec.spec, and sudo without a password. " +
 			"Try: ssh USER@ADDRESS sudo -n test -w /etc"},

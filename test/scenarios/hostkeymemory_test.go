@@ -92,7 +92,7 @@ func TestMismatch_EndsIfKeysAreNoLongerChecked(t *testing.T) {
 }
 
 func TestFailedExchange_IsNotRememberedAndEndsNothing(t *testing.T) {
-	withDesk(t, func(t *testing.T, d hostFixture) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
 		d.Break(sim.NoKeyExchange)
 		d.addKnown()
 		d.awaitCondition(keyMismatch, "proves no host key")
