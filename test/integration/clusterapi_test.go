@@ -134,7 +134,7 @@ func TestChildCluster_FollowsSecretAndIsCleanedAfterLastMachine(t *testing.T) {
 	// The Machine alone keeps the connection and the agent, until its Node requests its removal.
 	kubectl(t, l.Management, "wait --for=delete -n "+sm.Namespace+" scheduledmachine/last"+waitFlag)
 	awaitCached(t, l, key) // the clean-up only deletes what is in the informer cache
-	kubectl(t, l.Child, "annotate node last "+reclaim.AnnotationRequested+"=true")
+	kubectl(t, l.Child, "--as=system:node:last --as-group=system:nodes annotate node last "+reclaim.AnnotationRequested+"=true")
 	kubectl(t, l.Child, "wait --for=delete node/last"+waitFlag)
 	kubectl(t, l.Management, "wait --for=delete -n "+sm.Namespace+" machine/last"+waitFlag)
 
