@@ -113,3 +113,17 @@ func TestIsolation_ShowsOnlyFilesOfUserInHiddenDirectories(t *testing.T) {
 		require.Equal(t, []string{`"-/root/.docker/new/config.json"`, `"-/home/ada/a \"b\" %%h\\"`}, shown)
 	})
 }
+
+// Without such an entry, the file would be the owner's login.
+func TestFiles_RegistryLoginOfRootIsUsedOnlyIfDelivered(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]bool{"/root/.docker/config.json": true, "/root/.npmrc": false} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		before := h.tree(t)
+		h.lend(t, Join{Files: []string{file}})
+		status, _ := h.sh(t, "-c", `grep -rx Environment=HOME=/root "$0/etc/systemd/system/k0sworker.service.d"`, h.root)
+		require.Equal(t, want, status == 0, file)
+		h.cleanUp(t, "ws-1")
+		require.Equal(t, before, h.tree(t))
+	}
+}

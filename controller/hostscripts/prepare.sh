@@ -69,6 +69,9 @@ install_units() {
   if [ -n "$(values priority)" ]; then
     install_slice >"$here/cgroup-flags" || return 1
   fi
+  if user_files | grep -qxF /root/.docker/config.json; then # the kubelet looks in $HOME, which k0s lacks
+    printf '%s\n' '[Service]' Environment=HOME=/root >"$drop_ins/10-5spot-home.conf" || return 1
+  fi
   install_namespace || return 1
   if [ -n "$(values mac)" ]; then
     install_dedicated_ip || return 1
