@@ -93,7 +93,7 @@ reset_k0s() {
   ln -sf /bin/true "$stubs/userdel" || return 1
   limit 180 env PATH="$stubs:$PATH" "$k0s" reset "$@"
   # If k0s is deleted, cut short or empty, restore_files deletes the directories in the record.
-  if { [ $? -ge 126 ] || [ ! -s "$(command -v "$k0s")" ]; } && has_record && [ ! -e "$root/run/k0s/status.sock" ]; then
+  if { [ $? -ge 126 ] || [ ! -s "$(command -v "$k0s")" ]; } && has_record && ! grep -qs " /run/k0s/status.sock$" "$root/proc/net/unix"; then
     remove_service
     rm -rf "$root/run/k0s"
   fi

@@ -2,6 +2,7 @@ package hostscripts
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,6 +14,7 @@ func TestCleanUp_CompletesWithDamagedK0s(t *testing.T) {
 	for name, damage := range map[string]string{
 		"k0s is empty":                ": >opt/k0s",
 		"k0s is deleted":              "rm opt/k0s",
+		"k0s is killed and deleted":   "rm opt/k0s; mkdir run/k0s; touch run/k0s/status.sock",
 		"k0s is cut short":            `printf '#!/bin/sh\nkill -SEGV $$\n' >opt/k0s`,
 		"the unit is empty":           ": >" + unitPath,
 		"only its copy has the unit":  "cp " + unitPath + " var/lib/5spot-host/unit; : >" + unitPath,
@@ -36,11 +38,14 @@ func TestCleanUp_CompletesWithDamagedK0s(t *testing.T) {
 
 func TestCleanUp_WithDamagedK0sKeepsVolumesAndRunningK0s(t *testing.T) {
 	t.Parallel()
-	for _, obstacle := range []string{"proc/mounts", "run/k0s/status.sock"} {
+	for obstacle, line := range map[string]string{
+		"proc/mounts":   "/dev/sdb ROOT/var/lib/k0s/kubelet/volume ext4 rw 0 0\n",
+		"proc/net/unix": "0: 00000002 00000000 00010000 0001 01 4711 /run/k0s/status.sock\n",
+	} {
 		h := newWorkstation(t, os.Getenv("PATH"))
 		h.lend(t, Join{Directories: []string{"/var/lib/k0s"}})
 		h.touch(t, "usr/local/bin/k0s", "var/lib/k0s/kubelet/volume/data")
-		h.write(t, obstacle, "/dev/sdb "+h.root+"/var/lib/k0s/kubelet/volume ext4 rw 0 0\n")
+		h.write(t, obstacle, strings.Replace(line, "ROOT", h.root, 1))
 		h.cleanUp(t, "ws-1")
 		require.True(t, h.has("var/lib/k0s/kubelet/volume/data"), obstacle)
 		h.requireLent(t, true, obstacle)
@@ -85,4 +90,15 @@ func TestCleanUp_DisablesAgentWhoseProgramIsDeleted(t *testing.T) {
 	h.touch(t, "var/lib/5spot-reclaim-agent/installed.json")
 	h.cleanUp(t, "ws-1")
 	require.Contains(t, h.read(t, "calls"), "systemctl disable --now 5spot-reclaim-agent\n")
+}
+
+func TestCleanUp_LeavesNothingOfFailedDownload(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	before := h.tree(t)
+	status, output := h.joinAs(t, Join{Program: "/opt/k0s", Download: "https://files.test/k0s"})
+	require.Zero(t, status, output)
+	h.sh(t, h.root+"/var/lib/5spot-host/start.sh", "download", h.root)
+	h.cleanUp(t, "ws-1")
+	require.Equal(t, before, h.tree(t))
 }

@@ -86,7 +86,7 @@ remove_uploads() {
 record_files() {
   {
     printf '%s\n' $NODE_PATHS $SHARED_DIRECTORIES
-    recorded created
+    recorded created && recorded program
     for path in "$root"/run/netns/*; do printf '%s\n' "${path#"$root"}"; done
   } | while IFS= read -r path; do
     if [ -e "$root$path" ]; then
@@ -113,21 +113,23 @@ user_files() {
 # place SOURCE PATH CHECKSUM only renames an earlier file or link, which so keeps its owner and attributes.
 # The content and a line "old|new CHECKSUM PATH" in the list "replaced" are on the disk before that.
 place() {
-  target=$root$2 original=$(aside "$root$2") mode=0$(stat -Lc %a "$1") user=$(id -u):$(id -g) age=new
+  target=$root$2 original=$(aside "$root$2") mode=0$(stat -Lc %a "$1") user='' age=new
   if is_there "$original" || [ -d "$target" ] || [ -c "$target" ]; then
     return 1
   elif is_there "$target"; then
     age=old
   fi
   if [ -f "$target" ] && [ ! -L "$target" ] && [ "$3" != unknown ]; then # k0s stays root's
-    user=$(stat -c %u:%g "$target") mode=$(printf %o $((mode & (0$(stat -c %a "$target") | 0111))))
+    user=$(stat -c %u:%g "$target") allowed=0$(stat -c %a "$target")
+    case $(ls -ld "$target") in ??????????+*) allowed=$((allowed & ~070)) ;; esac # the mask of an ACL
+    mode=$(printf %o $((mode & (allowed | 0111))))
   fi
   list_missing "$2" >>"$record/uploads"
   printf '%s %s %s\n' $age "$3" "$2" >>"$record/replaced" || return 1
   flush "$record/uploads" "$record/replaced"
   [ -d "${target%/*}/" ] || install -d -m 700 "${target%/*}" || return 1
   open_directories "$2" $((0$mode & 044))
-  install -m "$mode" -o "${user%:*}" -g "${user#*:}" "$1" "$original-new" || return 1
+  install -m "$mode" ${user:+-o "${user%:*}" -g "${user#*:}"} "$1" "$original-new" || return 1
   flush "$original-new"
   [ $age = new ] || mv "$target" "$original" || return 1
   mv "$original-new" "$target"
@@ -178,11 +180,11 @@ restore_file() {
   rm -f "$original-new"
   if [ "$1" = kept ]; then
     printf '%s\n' "$3" | copy_files "$record/kept" "$root"
-  elif ! is_there "$target" && ! is_there "$original"; then
-    ! is_new disks "$(disk_of "$3") $3"
-  elif [ "$1" = new ]; then
-    [ "$2" != "$now" ] || rm -f "$target"
-  elif is_there "$original"; then
+  elif [ "$1" = new ] && [ "$2" = "$now" ]; then
+    rm -f "$target"
+  elif [ "$1" = new ] || ! is_there "$original"; then # /run/user is gone for good after a logout
+    [ "${3#/run/user/}" != "$3" ] || ! is_new disks "$(disk_of "$3") $3"
+  else
     if [ "$2" != unknown ] && [ "$2" != "$now" ] && is_there "$target"; then
       mv "$target" "$target.5spot-$now" || return
       logger -t 5spot-join -- "$3 is restored; the version that was edited during the loan is $3.5spot-$now"
@@ -200,6 +202,7 @@ restore_each() {
 }
 
 restore_replaced() { sed '1!G;h;$!d' "$record/replaced" 2>/dev/null | restore_each; }
+restore_kept() (cd "$record/kept" 2>/dev/null && find . ! -type d | sed 's/^./kept - /' | restore_each)
 
 # restore_rest tries the files again that a clean-up could not restore, and fails if nothing changes.
 restore_rest() {
@@ -293,11 +296,11 @@ restore_files() {
     recorded created | while IFS= read -r file; do remove_new "rm -f" "$file"; done
     empty_directories
   fi
-  unrestored=$(restore_replaced)
+  [ -s "$root$(recorded program)" ] || remove_new "rm -f" "$(recorded program)" # the download has failed
+  restore_directories
+  unrestored=$(restore_replaced && restore_kept)
   # An installer that is killed at its start leaves this, and no agent that could uninstall it.
   rm -f "$root/var/lib/5spot-reclaim-agent/servers"
-  restore_directories
-  unrestored=$(printf '%s\n' "$unrestored" | grep . ; cd "$record/kept" 2>/dev/null && find . ! -type d | sed 's/^./kept - /' | restore_each)
   # k0smotron derives this file from a key that it uploads for a control plane behind an ingress.
   if grep -q ' /etc/haproxy/certs/server.key$' "$record/uploads"; then
     rm -f "$root/etc/haproxy/certs/server.pem"

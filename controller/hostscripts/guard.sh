@@ -171,7 +171,7 @@ follow_profile() {
   if [ -n "$pairs" ]; then
     edit="$edit s|--system-reserved=$memory |--system-reserved=$merged |"
   fi
-  if [ -n "$edit" ] && [ "$(sed "$edit" "$unit")" != "$words" ]; then
+  if [ -n "$edit" ] && [ "$(sed "$edit" "$unit")" != "$(cat "$unit")" ]; then
     echo "Restarting k0s with the settings of its worker profile"
     stop_k0s
     sed -i "$edit" "$unit"

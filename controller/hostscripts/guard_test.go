@@ -300,6 +300,17 @@ func TestGuard_FollowsWorkerProfile(t *testing.T) {
 	})
 }
 
+func TestGuard_KeepsK0sRunningIfProfileChangesNothing(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{})
+	h.write(t, unitPath, "[Service]\n\n"+strings.Replace(h.read(t, unitPath), "=memory=", "=cpu=1,memory=", 1))
+	h.write(t, "run/k0s/kubelet/config.yaml", "systemReserved:\n  memory: 4Gi\n")
+	h.guard(t, "watch", present, present)
+	require.True(t, h.has("var/lib/5spot-host/profile-read"))
+	require.NotContains(t, h.read(t, "calls"), "stop k0sworker")
+}
+
 func TestGuard_AsksForHostNameThatK0sStartedWith(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))

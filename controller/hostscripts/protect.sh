@@ -168,7 +168,7 @@ table inet fivespot {
     type filter hook forward priority 200
     ct status confirmed,dnat accept
     $(uplinks | closed_routes)
-    $({ uplinks; cards; } | sed 's/.*/oifname "&" accept/')
+    $({ uplinks && cards; } | sed 's/.*/oifname "&" accept/')
     meta oiftype != ether accept
     meta oifkind "tun" accept
     $(cards | closed_routes)

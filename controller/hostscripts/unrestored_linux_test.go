@@ -73,9 +73,23 @@ func TestCleanUp_WaitsForFileSystemThatIsNotMounted(t *testing.T) {
 	before, elsewhere := h.tree(t), t.TempDir()
 	h.lend(t, join)
 	require.NoError(t, unix.Mount(disk, elsewhere, "", unix.MS_MOVE, ""))
+	h.write(t, "etc/cni/login", "below the mount point")
 	h.cleanUp(t, "ws-1")
 	require.NoError(t, unix.Mount(elsewhere, disk, "", unix.MS_MOVE, ""))
 	h.lend(t, join)
 	h.cleanUp(t, "ws-1")
 	require.Equal(t, before, h.tree(t))
+}
+
+func TestCleanUp_DoesNotWaitForRuntimeDirectoryOfUser(t *testing.T) {
+	t.Parallel()
+	ownMounts(t)
+	h := newWorkstation(t, os.Getenv("PATH"))
+	session := h.root + "/run/user/1000"
+	require.NoError(t, os.MkdirAll(session, 0o750))
+	require.NoError(t, unix.Mount("session", session, "tmpfs", 0, ""))
+	h.lend(t, Join{Files: []string{"/run/user/1000/auth.json"}})
+	require.NoError(t, unix.Unmount(session, unix.MNT_DETACH))
+	h.cleanUp(t, "ws-1")
+	h.requireLent(t, false, "the file is gone with the session")
 }

@@ -1,6 +1,7 @@
 package hostscripts
 
 import (
+	"encoding/hex"
 	"io/fs"
 	"os"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 
 	"5spot.finos.org/node-reclaim/agent/proctest"
 )
@@ -126,4 +128,25 @@ func TestFiles_RegistryLoginOfRootIsUsedOnlyIfDelivered(t *testing.T) {
 		h.cleanUp(t, "ws-1")
 		require.Equal(t, before, h.tree(t))
 	}
+}
+
+func TestFiles_RespectGroupOfDirectoryAndACL(t *testing.T) {
+	t.Parallel()
+	proctest.NeedRoot(t)
+	h, join := newWorkstation(t, os.Getenv("PATH")), Join{}
+	require.NoError(t, os.Chown(h.root+"/opt", 0, 4711))
+	require.NoError(t, os.Chmod(h.root+"/opt", 0o750|os.ModeSetgid))
+	h.stage(t, &join, "/opt/new", 0o640)
+	// A version, and the entries user::rw-, user:4711:r--, group::---, mask::r-- and other::---.
+	acl, err := hex.DecodeString("02000000" + "01000600ffffffff" + "0200040067120000" + "04000000ffffffff" + "10000400ffffffff" + "20000000ffffffff")
+	require.NoError(t, err)
+	if err := unix.Setxattr(h.root+"/opt/a", "system.posix_acl_access", acl, 0); err != nil {
+		lack(t, "ACLs", err)
+	}
+	h.stage(t, &join, "/opt/a", 0o644)
+	h.lend(t, join)
+	_, owner := h.stat(t, "/opt/new")
+	require.Equal(t, [2]uint32{0, 4711}, owner)
+	mode, _ := h.stat(t, "/opt/a")
+	require.EqualValues(t, 0o600, mode)
 }
