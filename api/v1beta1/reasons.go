@@ -241,7 +241,7 @@ const (
 // is also one of them: the machine has no Node, or its Node may belong to another machine.
 const (
 	// ReasonInvalidEntry: an entry of spec.killIfCommands is invalid. The agent uses the others.
-	// Also a reason of Stalled: a machine with a pattern or a list in one entry does not join.
+	// Also a reason of Stalled: a machine with an entry that cannot match does not join.
 	ReasonInvalidEntry = "InvalidEntry"
 	// ReasonNotOurs: another controller manages the agent of the Node.
 	ReasonNotOurs = "NotOurs"

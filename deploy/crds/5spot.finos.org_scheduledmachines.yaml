@@ -327,7 +327,7 @@ spec:
                   are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
                   name or any part of the arguments. A plain entry with a slash is only searched for in
                   the arguments. An entry of the form comm:NAME, such as comm:code or comm:Web Content, matches the
-                  command name only. An entry that is a pattern or a list keeps the machine from joining. If the
+                  command name only. An entry that cannot match keeps the machine from joining. If the
                   list is empty, no agent is installed and reclaim requests are ignored.
                 items:
                   maxLength: 256
@@ -1752,7 +1752,7 @@ spec:
                   are killed and the machine leaves the cluster. A plain entry, such as idea, matches the command
                   name or any part of the arguments. A plain entry with a slash is only searched for in
                   the arguments. An entry of the form comm:NAME, such as comm:code or comm:Web Content, matches the
-                  command name only. An entry that is a pattern or a list keeps the machine from joining. If the
+                  command name only. An entry that cannot match keeps the machine from joining. If the
                   list is empty, no agent is installed and reclaim requests are ignored.
                 items:
                   maxLength: 256
