@@ -11,6 +11,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/metrics"
 	"5spot.finos.org/node-reclaim/controller/repair"
 	"5spot.finos.org/node-reclaim/internal/times"
@@ -19,6 +20,9 @@ import (
 // bootstrapLimit is how long the deletion of a Machine waits for its bootstrap data. A provider that
 // never creates it must not block the deletion.
 const bootstrapLimit = 10 * time.Minute
+
+// connectLimit is how long the deletion of a Machine waits for the first connection to its cluster.
+const connectLimit = time.Minute
 
 // recordShutdown begins or continues the shutdown, and requeues it for when it is expedited.
 func recordShutdown(_ context.Context, s *scope) (wait, error) {
@@ -90,6 +94,17 @@ func awaitBootstrapData(_ context.Context, s *scope) (wait, error) {
 	return wait{reason: v1beta1.ReasonWaitingForBootstrap, until: end, message: fmt.Sprintf(
 		"Waiting for the bootstrap data of %s %s, because the provider cannot delete its %s without it. The Machine is deleted at %s in any case",
 		s.sm.Spec.BootstrapSpec.Kind, s.sm.Name, s.sm.Spec.InfrastructureSpec.Kind, clock(end))}, nil
+}
+
+// awaitConnection delays the deletion until the first attempt to connect after a restart has ended.
+// Without the Node, another computer's answer would free the volumes of a host that is asleep.
+func awaitConnection(_ context.Context, s *scope) (wait, error) {
+	node, joined := capi.NodeRef(s.machine)
+	end := s.since(v1beta1.ConditionChildClusterReachable).Add(connectLimit)
+	if !joined || s.clusterDeleted() || !errors.Is(s.childErr, childcluster.ErrConnecting) || s.reached(end) {
+		return wait{}, nil
+	}
+	return wait{reason: v1beta1.ReasonNotConnected, until: end, message: "Connecting to the child cluster to read the volumes of Node " + node}, nil
 }
 
 // awaitHost delays the deletion of the Machine until its host answers, because a host that is off

@@ -42,7 +42,7 @@ func (r *Reconciler) lifecycle() map[state]row {
 		}},
 		leaving: {v1beta1.PhaseShuttingDown, v1beta1.ReasonShuttingDown, []step{
 			awaitResume("the machine is not removed"), recordShutdown, r.releasePods, r.awaitGrace, r.drain, r.enforceDrain, awaitVolumes,
-			awaitBootstrapData, r.awaitHost, markRemainingPods, r.deleteMachine,
+			awaitBootstrapData, awaitConnection, r.awaitHost, markRemainingPods, r.deleteMachine,
 		}},
 		deleting:    {v1beta1.PhaseShuttingDown, v1beta1.ReasonShuttingDown, []step{r.enforceDrain, r.awaitDeletion}},
 		rejoining:   {v1beta1.PhasePending, "", []step{r.awaitPreviousMachine}},

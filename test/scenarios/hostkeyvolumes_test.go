@@ -148,3 +148,17 @@ func TestDeletedNode_EndsTheWaitForVolumes(t *testing.T) {
 		d.awaitCondition("HostAway=True/HostAway", "or for 7 days")
 	})
 }
+
+func TestOtherComputer_FreesNoVolumeIfTheDrainTimesOutDuringAnOutage(t *testing.T) {
+	withLent(t, specNoGrace, func(_ *testing.T, d hostFixture) {
+		d.runJobPod("writer", claimedDisk)
+		d.blockEvictions()
+		d.spec(specClosed)
+		d.awaitCondition("ShuttingDown=True/Draining", "pods left")
+		d.w.StopController()
+		d.loseAddress()
+		d.w.Pass(time.Hour)
+		d.w.StartController(sim.Flags{})
+		d.w.Always("the Node keeps its volume", 10*time.Minute, d.holdsVolume)
+	})
+}
