@@ -45,8 +45,8 @@ func (r *Reconciler) expireMismatch(_ context.Context, s *scope) (wait, error) {
 		return wait{}, nil
 	}
 	known := s.sm.Status.Refusal
-	moved := known.Address != hostprobe.AddressOf(s.sm) && !s.isOtherHostSetUp() // that computer still has to leave
-	edited := moved || known.HostKey != s.keyAnnotation()
+	changed := known.Address != hostprobe.AddressOf(s.sm) || known.HostKey != s.keyAnnotation()
+	edited := changed && !s.isOtherHostSetUp()                                                   // that computer has to leave first
 	explained := s.condition(v1beta1.ConditionHostUnfit).reason == v1beta1.ReasonHostKeyMismatch // the fingerprints are only there
 	if s.mismatchEnded = edited || !explained || !r.Hosts.ChecksKeys(); s.mismatchEnded {
 		s.forgetRefusal()

@@ -17,7 +17,7 @@ func (s *scope) setHostUnfit() {
 	conditions, known := &s.sm.Status.Conditions, s.knownRefusal()
 	accepted := s.machine != nil && isSetUp(s.machine)
 	switch reason, _ := k0smotron.JoinRefusal(s.joinFailure()); {
-	case s.hasMismatch() && !s.takenOut():
+	case s.isOtherHostSetUp(), s.hasMismatch() && !s.takenOut():
 		s.set(kind, s.condition(kind)) // only recordMismatch and expireMismatch change it
 		return
 	case s.takenOut(), accepted, s.addressChanged(known):

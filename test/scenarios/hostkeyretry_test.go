@@ -197,3 +197,28 @@ func TestJoin_ThatIsSlowIsProbedTwiceAMinute(t *testing.T) {
 		require.Less(t, probes, 15)
 	})
 }
+
+func TestRetry_NoEditCancelsTheRemovalOfAnotherComputer(t *testing.T) {
+	each(t, map[string]func(hostFixture){
+		"the recorded key in another form": func(d hostFixture) { d.setKey("ssh-ed25519 " + d.Key().Fingerprint) },
+		"disabling and enabling": func(d hostFixture) {
+			d.spec(specDisabled)
+			d.w.Pass(5 * time.Second)
+			d.spec(`"schedule":{"enabled":true}`)
+		},
+	}, func(_ *testing.T, d hostFixture, _ string, edit func(hostFixture)) {
+		colleague := d.refuseAndLeave(10*time.Minute, d.w.StopController)
+		d.await("its Node has registered", func() bool { return d.w.Node(d.Name) != nil })
+		d.w.Pass(10 * time.Second)
+		allow := d.answer("delete Machine", sim.Answer{Refuse: errors.New("unavailable")})
+		d.w.StartController(sim.Flags{})
+		d.w.Pass(10 * time.Second)
+		colleague.Sleep()
+		allow()
+		d.awaitCondition("HostAway=True/HostAway", "")
+		edit(d)
+		d.w.Pass(10 * time.Second)
+		colleague.PowerOn()
+		d.requireRemoved(colleague)
+	})
+}
