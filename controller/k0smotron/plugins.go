@@ -21,7 +21,10 @@ const (
 )
 
 // addOns write CNI configuration, but leave the first interface of a pod to kube-router.
-var addOns = regexp.MustCompile(`kube-router|multus|whereabouts|sriov|spiderpool|istio|linkerd|kuma|consul`)
+var addOns = regexp.MustCompile(`kube-router|multus|whereabouts|nv-ipam|sriov|spiderpool|istio|linkerd|kuma|kmesh|consul`)
+
+// registry matches the host in an image reference, which says nothing about the program.
+var registry = regexp.MustCompile(`^[^/]*[.:][^/]*/`)
 
 // OtherPlugin returns the network plugin other than kube-router that a DaemonSet runs, or "". The container
 // runtime uses the first file in /etc/cni/net.d, so an unknown program that can write there counts too.
@@ -33,7 +36,7 @@ func OtherPlugin(daemonSet *appsv1.DaemonSet) Plugin {
 		if plugin := cmp.Or(knownPlugin(container.Name), knownPlugin(imageName(container.Image))); plugin != "" {
 			return plugin
 		}
-		names += " " + container.Name + " " + container.Image
+		names += " " + container.Name + " " + registry.ReplaceAllString(container.Image, "")
 	}
 	if writesNetworks(pod.Volumes, containers) && !addOns.MatchString(names) {
 		return PluginUnknown
