@@ -26,7 +26,7 @@ var (
 	pathPatternSyntax = regexp.MustCompile(`[*?|]|\.\+|^\^|\$$|\{[^{}]*,[^{}]*\}`)
 	pathListSyntax    = regexp.MustCompile(`^- |[,;] +/|[\s,;]comm:`)
 	// homeSyntax matches what a shell replaces with a home directory before the program starts.
-	homeSyntax = regexp.MustCompile(`(^| )(~[\w.-]*|\$HOME|\$\{HOME\})/`)
+	homeSyntax = regexp.MustCompile(`(^| )(~[\w.-]*|"?\$\{?HOME\}?"?)/|/\$\{?USER\}?/`)
 	// unexpanded matches the parts of real arguments that look like patterns: the wildcard of a Java
 	// class path, the value of an option, a URL, and the prefix of a long Windows path.
 	unexpanded = regexp.MustCompile(`[/\\:;]\*($|[:; "'])|=\S*|://\S*|\\\\\?\\`)

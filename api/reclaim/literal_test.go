@@ -11,7 +11,7 @@ func TestCheckEntry_RefusesPatternsAndListsButConfigForKeepsThem(t *testing.T) {
 		"is a pattern": {"idea*", "*.blend", "idea?", "a|b", "comm:a|b", "comm:studio*", `"idea*"`, "^idea", "code$", "idea.+", "[Ss]team", "[idea", "steam]", "java .*Main",
 			"/opt/idea-*/bin/idea", "/opt/*/bin/idea", "/opt/idea-*", "/opt/idea/.*", "/opt/idea-202?/", "^/usr/bin/code$", "^/usr/bin/code", "'/bin/code$'",
 			"/usr/bin/idea|/usr/bin/code", "/opt/{idea,code}/", "java -jar /opt/app-*/app.jar", `C:\Games\*\game.exe`},
-		"home directory":    {"~/bin/idea", "~dev/bin/idea", "$HOME/bin/idea", "${HOME}/bin/idea", "python3 ~/train.py"},
+		"home directory":    {"~/bin/idea", "~dev/bin/idea", "$HOME/bin/idea", "${HOME}/bin/idea", "python3 ~/train.py", "/home/$USER/bin/idea", "/home/${USER}/bin/idea", `"$HOME"/bin/idea`},
 		"have no operators": {"name:idea", "Name: idea", "exe:/usr/bin/idea", "comm=idea", "!idea"},
 		"without arguments": {"comm:java -jar", "comm:code --wait"},
 		"is a list": {"idea,steam", "idea, steam", "idea;steam", "idea,", "comm:idea,comm:code", "[idea, steam]", "- idea", "Cut Studio, idea", "a-b,c", "[idea steam]", "comm:idea comm:code", "idea, java -jar",
