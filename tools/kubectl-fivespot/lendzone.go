@@ -50,7 +50,7 @@ func checkZones(machines []*lend.Machine) error {
 	if names == nil {
 		return nil
 	}
-	return fmt.Errorf("%s would be lent at the wrong hours, because this computer's time zone is UTC or unknown; "+
+	return fmt.Errorf("%s could be lent at the wrong hours, because this computer's time zone is UTC or unknown; "+
 		"give --timezone with the owner's zone, for example America/New_York or UTC", some(names))
 }
 
@@ -78,5 +78,9 @@ func describeZones(machines []*lend.Machine) string {
 	if zones == nil {
 		return ""
 	}
-	return "Time zone: " + strings.Join(zones, ", ") + "."
+	sentence := "Time zone: " + strings.Join(zones, ", ") + "."
+	if local, _ := localZone(); !slices.Equal(zones, []string{local}) {
+		sentence += " The table has this computer's time."
+	}
+	return sentence
 }

@@ -18,7 +18,7 @@ func TestLend_InUTCNeedsAZoneForAMachineWithAnOwner(t *testing.T) {
 		"a trial":                   {twoHosts, "--for=1h", "ws-2"},
 		"the flag":                  {twoHosts, "--timezone=UTC", ""},
 		"the inventory":             {zones, "--for=1h", ""},
-		"a row without a zone":      {zones + "ws-3,ws-3.test,\n", "--for=1h", "ws-3 would"},
+		"a row without a zone":      {zones + "ws-3,ws-3.test,\n", "--for=1h", "ws-3 could"},
 		"a template without a zone": {twoHosts, template("", hours), "ws-2"},
 		"a machine without a zone":  {twoHosts, template("resourceVersion: '7'", hours), "ws-2"},
 		"a template with a zone":    {twoHosts, template("", "schedule: {cron: '* 1 * * *', timezone: UTC}"), ""},
@@ -41,7 +41,7 @@ func TestLend_PrintsTheZoneOfANewMachineAndHowATrialGetsHours(t *testing.T) {
 	require.ErrorContains(t, err, "give --timezone")
 	for _, tt := range []struct{ command, says string }{
 		{first + " --for=1h --timezone=Asia/Tokyo", `(?s)created.*Time zone: Asia/Tokyo`},
-		{"lend ws-2 --address=ws-2.test --like=ws-1 --for=1h", `(?s)created.*Time zone: Asia/Tokyo`},
+		{"lend ws-2 --address=ws-2.test --like=ws-1 --for=1h", `(?s)created.*Time zone: Asia/Tokyo.\sThe\stable\shas\sthis\scomputer`},
 		{first + " --for=1h", `opened[^\n]*\n$`},
 		{first, `unchanged.*give --for, or add spec.schedule.windows`},
 	} {
