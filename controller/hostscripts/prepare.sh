@@ -35,8 +35,7 @@ reset_left_over() {
 # the Machine, which it writes last, a record is ignored.
 write_record() {
   rm -rf "$record"
-  mkdir -p "$record" || return 1
-  chmod 700 "$record" || return 1
+  install -d -m 700 "$record" || return 1
   for script in clean files network units guard protect start join desk; do
     cp "$here/$script.sh" "$record" || return 1
   done

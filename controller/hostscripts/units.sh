@@ -210,7 +210,6 @@ remove_units() {
 }
 
 # remove_guard is the last step of a clean-up. A guard that runs the clean-up itself ends afterwards.
-# Deleting "data" invalidates the whole record in one step.
 remove_guard() {
   if [ -z "${in_guard-}" ]; then
     system systemctl stop 5spot-guard.service 2>/dev/null
