@@ -52,8 +52,8 @@ func refusals() map[JoinRefusalReason]refusal {
 		KeptByOwner: {hostscripts.StatusKept, "The owner has created /etc/5spot/keep on the host. " +
 			"The machine joins when that file is deleted"},
 		HostUnchecked: {hostscripts.StatusUnchecked, "The check of the host before the join did not pass" + seeJournal},
-		OnBattery: {hostscripts.StatusOnBattery, "The host runs on battery. The machine joins when the host is plugged in"},
-		MemoryInUse: {hostscripts.StatusMemoryInUse, "The owner's programs leave pods less than 256Mi of memory. The machine joins when memory is free"},
+		OnBattery:     {hostscripts.StatusOnBattery, "The host runs on battery. The machine joins when the host is plugged in"},
+		MemoryInUse:   {hostscripts.StatusMemoryInUse, "The owner's programs leave pods less than 256Mi of memory. The machine joins when memory is free"},
 		DiskFull: {hostscripts.StatusDiskFull, "The host's disk is too full for the kubelet to accept pods. " +
 			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "Either firewalld would cut the host's pods off, " +
