@@ -196,7 +196,7 @@ check_firewall() {
     if skips "$family-filter"; then
       continue
     elif [ -n "$(values owner)" ] && ! skips saved-rules && would_hide_ports $family; then
-      refuse "$FIREWALL_UNLISTED" "during a loan, its ${family}tables would list the firewall rules without their ports, and saving them would open all ports; if nobody saves them, annotate the ScheduledMachine with 5spot.finos.org/firewall-saved=never; otherwise upgrade iptables to 1.8.8 or later, $otherwise"
+      refuse "$FIREWALL_UNLISTED" "during a loan, its ${family}tables would list the firewall rules without their ports, and saving them would open all ports; if they are never saved, annotate the ScheduledMachine with 5spot.finos.org/firewall-saved=never; otherwise upgrade iptables to 1.8.8 or later, $otherwise"
     elif survives_restore $family; then
       continue
     elif [ -n "$obstacle" ]; then

@@ -65,7 +65,7 @@ func refusals() map[JoinRefusalReason]refusal {
 			"Install, repair or upgrade the program that the journal names, or set spec.hostNetworking to Dedicated" + seeJournal},
 		FirewallUnlisted: {hostscripts.StatusFirewallUnlisted, "During a loan, the host's iptables would list the owner's rules without their ports, " +
 			"and saving them would open all ports. Upgrade iptables on the host, or set spec.hostNetworking to Dedicated. " +
-			"If nobody saves the rules, annotate the ScheduledMachine with " + v1beta1.FirewallSavedAnnotation + "=never instead" + seeJournal},
+			"If the rules are never saved, annotate the ScheduledMachine with " + v1beta1.FirewallSavedAnnotation + "=never instead" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port. " +
 			"Set --port in --kubelet-extra-args in spec.bootstrapSpec, or ask the host's owner to free the port" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
