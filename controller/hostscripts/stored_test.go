@@ -34,9 +34,11 @@ func (h host) restoreStored(t *testing.T, fixture string) {
 	t.Helper()
 	var files map[string]struct{ Type, Content, Script string }
 	require.NoError(t, yaml.UnmarshalStrict(stored.Read(t, fixture), &files))
+	_, disk := h.sh(t, "-c", `df -P "$0" | sed -n "2s/^[^%]*% *//p"`, h.root)
+	placeholders := strings.NewReplacer("@ROOT@", h.root, "@DISK@", strings.TrimSpace(disk))
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		file, path := files[name], filepath.Join(h.root, name)
-		content := strings.ReplaceAll(file.Content, "@ROOT@", h.root)
+		content := placeholders.Replace(file.Content)
 		switch {
 		case file.Type == "directory":
 			require.NoError(t, os.MkdirAll(path, 0o750))
@@ -99,4 +101,42 @@ func TestStoredHost_IsOnlyCleanedForItsOwnCluster(t *testing.T) {
 		h.requireLent(t, false, "its own clean-up")
 		require.Contains(t, h.read(t, "calls"), "nft delete table inet fivespot\n")
 	})
+}
+
+// The release's own clean-up has removed k0s, but could not restore the files of the loan.
+func TestStoredHost_PendingRestoreIsCompleted(t *testing.T) {
+	t.Parallel()
+	stored.Each(t, "*/host-unrestored.yaml", func(t *testing.T, fixture string) {
+		for name, joinsAgain := range map[string]bool{"clean-up after an upgrade": false, "join after an upgrade": true} {
+			h := newHostBeforeLoan(t)
+			h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "1\n") // the owner has turned it on since
+			before := h.tree(t)
+			h.restoreStored(t, fixture)
+			if joinsAgain {
+				h.lend(t, Join{Cluster: storedCluster})
+			}
+			h.cleanUp(t, storedCluster+"/ws-1")
+			require.Equal(t, before, h.tree(t), name)
+		}
+	})
+}
+
+// The stored files.sh has to tell the current clean.sh that a file is not restored.
+func TestStoredHost_WaitsForTheDiskOfAFile(t *testing.T) {
+	t.Parallel()
+	const login, disks, unrestored = "etc/registry/auth.json", "var/lib/5spot-host/disks", "var/lib/5spot-host/unrestored"
+	h := newHostBeforeLoan(t)
+	before := h.tree(t)
+	h.restoreStored(t, "2.0.1/host.yaml")
+	content, mounted := h.read(t, login), h.read(t, disks)
+	require.NoError(t, os.Remove(filepath.Join(h.root, login)))
+	h.write(t, disks, "/etc/registry /"+login+"\n")
+	h.cleanUp(t, storedCluster+"/ws-1")
+	require.False(t, h.has(unitPath), "the rest does not wait")
+	require.Contains(t, h.read(t, unrestored), login)
+
+	h.write(t, login, content)
+	h.write(t, disks, mounted)
+	h.cleanUp(t, storedCluster+"/ws-1")
+	require.Equal(t, before, h.tree(t))
 }

@@ -60,6 +60,10 @@ func fleetStates() map[string]func(hostFixture) {
 			d.spec(specOpen)
 		},
 		"unfit-asleep": func(d hostFixture) { d.Refusal = hostscripts.StatusFirewallUnlisted; lend(d); d.Sleep() },
+		"firewall-saved": func(d hostFixture) {
+			d.add("").annotate(d.SM(), v1beta1.FirewallSavedAnnotation, `"never"`)
+			d.w.Pass(2 * time.Minute)
+		},
 	}
 }
 
@@ -88,18 +92,21 @@ func TestUpgrade_ChangesNoState(t *testing.T) {
 			d.w.Pass(5 * time.Minute)
 			d.await("the state is back", func() bool { return reflect.DeepEqual(before, d.standing()) })
 		}
+		// 2.0.0 has no record of a mismatch, so the first probe reports it as new.
+		newMismatch := fixture == "2.0.0/objects/fleet-other-key.yaml"
 		for range 30 {
 			d.w.Pass(time.Second)
 			now := d.standing()
-			if state == "other-key" { // 2.0.0 has no record of a mismatch, so the first probe reports it as new
-				for _, name := range []string{"Stalled since", "HostUnfit", "HostUnfit since"} {
-					now[name] = before[name]
-				}
+			if newMismatch {
+				now["HostUnfit"], now["HostUnfit since"] = before["HostUnfit"], before["HostUnfit since"]
+			}
+			if state == "other-key" { // after each restart, the machine first waits for the child cluster
+				now["Stalled since"] = before["Stalled since"]
 			}
 			require.Equal(t, before, now)
 		}
 		require.Equal(t, !renewed, reflect.DeepEqual(machine, d.SM().Status.MachineRef), "whether the Machine is kept")
-		if state == "other-key" {
+		if newMismatch {
 			d.awaitCondition("HostUnfit=True/"+v1beta1.ReasonHostKeyMismatch, d.Key().Fingerprint)
 			require.Equal(t, d.recordedKey(), d.SM().Status.Refusal.HostKey)
 			records["refusal"] = d.records()["refusal"]
@@ -138,6 +145,33 @@ func TestUpgrade_StoredCommandAcceptsTheOtherKey(t *testing.T) {
 		d.staysOut()
 		d.setKey(accepted)
 		d.AwaitLent(2 * time.Minute)
+	})
+}
+
+// The other computer is off, so only the stored status can tell that it had another key.
+func TestUpgrade_KeepsARememberedMismatch(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		fleetStates()["other-key"](d)
+		d.w.Pass(time.Minute)
+		d.w.StopController()
+		d.load("2.0.1/objects/fleet-other-key.yaml")
+		d.PowerOff()
+		d.w.StartController(sim.Flags{})
+		d.w.Always("it is reported", 10*time.Minute, d.showsMismatch)
+		require.Equal(t, d.recordedKey(), d.SM().Status.Refusal.HostKey)
+
+		d.setKey(d.ownKey())
+		d.awaitCondition("HostUnfit=/", "")
+	})
+}
+
+func TestUpgrade_NextJoinSkipsTheCheckOfSavedRules(t *testing.T) {
+	eachStored(t, "firewall-saved", func(t *testing.T, d hostFixture, _, _ string) {
+		d.w.StartController(sim.Flags{})
+		d.endLoan()
+		d.spec(specOpen)
+		d.AwaitLent(2 * time.Minute)
+		require.Contains(t, d.Machine().GetAnnotations()[v1beta1.SkippedChecksAnnotation], hostscripts.CheckSavedRules)
 	})
 }
 
