@@ -45,12 +45,21 @@ k0s_directories() {
 }
 
 # k0s_files prints the files and links in the directories of k0s.
-k0s_files() { k0s_directories | while IFS= read -r path; do find "$root$path" ! -type d 2>/dev/null; done; }
+k0s_files() {
+  k0s_directories | while IFS= read -r path; do
+    find "$root$path" ! -type d 2>/dev/null
+  done
+}
+
+# real_paths prints the paths of its input without symbolic links in their directories.
+real_paths() {
+  while IFS= read -r file; do
+    printf '%s\n' "$(resolved "$root${file%/*}/")/${file##*/}"
+  done
+}
 
 # except LIST prints the paths of its input that a list does not name, not even through a link.
-except() {
-  grep -vxF -e "$(printf '%s\n' "$1" | while IFS= read -r file; do printf '%s\n' "$(resolved "$root${file%/*}/")/${file##*/}"; done)"
-}
+except() { grep -vxF -e "$(printf '%s\n' "$1" | real_paths)"; }
 
 # check_directories refuses if the clean-up would delete or unmount something.
 check_directories() {
@@ -58,7 +67,7 @@ check_directories() {
   if [ -n "$disk" ]; then
     refuse "$FOREIGN_FILES" "the clean-up would unmount ${disk#"$root"}; mount it at the data directory itself, or elsewhere with --data-dir and --kubelet-root-dir below it"
   fi
-  foreign=$(k0s_files | except "$(taken_by_reset && user_files)" | head -n 1)
+  foreign=$(k0s_files | except "$(taken_by_reset)" | except "$(user_files)" | head -n 1)
   if [ -n "$foreign" ]; then
     refuse "$FOREIGN_FILES" "the clean-up would delete ${foreign#"$root"}; move it, or give --data-dir and --kubelet-root-dir empty directories"
   fi
@@ -81,16 +90,21 @@ on_battery() {
 # worker_runs also finds a k0s worker that was started without a service.
 worker_runs() { [ -e "$root/run/k0s/status.sock" ] && [ -e "$root/var/lib/k0s/kubelet.conf" ]; }
 
+# drop_ins_of_k0s prints the content of the drop-ins for k0s, on the host and among the user's files.
+drop_ins_of_k0s() {
+  grep -h '' "$drop_ins"/*.conf
+  user_files | grep -n "^${drop_ins#"$root"}/.*[.]conf$" | while IFS=: read -r number _; do
+    grep '' "$here/file-$number"
+  done
+} 2>/dev/null
+
 # gets_own_network reports whether spec.hostNetworking or a file of the user gives k0s a network
 # namespace. systemd before 242 ignores such a file.
 gets_own_network() {
   if [ -n "$(values mac)" ]; then
     return 0
   fi
-  {
-    grep -h '' "$drop_ins"/*.conf
-    user_files | grep -n "^${drop_ins#"$root"}/.*[.]conf$" | while IFS=: read -r number _; do grep '' "$here/file-$number"; done
-  } 2>/dev/null | grep -q '^NetworkNamespacePath=/' && [ "$(systemd_version)" -ge 242 ]
+  drop_ins_of_k0s | grep -q '^NetworkNamespacePath=/' && [ "$(systemd_version)" -ge 242 ]
 }
 
 # check_network refuses if the cluster cannot share the network of the host.
@@ -100,9 +114,6 @@ check_network() {
     refuse "$PORT_IN_USE" "a program uses the kubelet's port $port; set another port in spec.bootstrapSpec (--port in --kubelet-extra-args, or --profile), or ask the owner to free this one"
   fi
   check_firewall
-  if firewalld_blocks_pods; then
-    refuse "$FIREWALL_AT_RISK" "firewalld would cut pods off from the network; run the firewall-cmd commands in docs/start/workstation.md#firewalld-and-ufw, or set spec.hostNetworking to Dedicated"
-  fi
 }
 
 # has_less OPTION DIRECTORY PERCENT NEEDED reports whether less than that share of the space (-Pk) or
@@ -139,6 +150,7 @@ check_host() {
   fi
   if ! gets_own_network; then
     check_network
+    check_pod_network
   fi
   if [ -z "$(values disk-thresholds)" ] && ! skips disk; then
     check_disks
@@ -151,7 +163,8 @@ check_host() {
 
 reserve_memory() {
   reserved_memory >"$here/reserved-memory"
-  case $? in
+  status=$?
+  case $status in
     0) return ;;
     3) refuse "$MEMORY_IN_USE" "running programs leave pods less than 256Mi of memory; close some, or set spec.memoryReserve" ;;
   esac

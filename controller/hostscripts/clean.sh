@@ -18,7 +18,9 @@ uninstall_agent() {
       break
     fi
   done
-  [ ! -e "$root/var/lib/5spot-reclaim-agent/installed.json" ] || system systemctl disable --now 5spot-reclaim-agent
+  if [ -e "$root/var/lib/5spot-reclaim-agent/installed.json" ]; then
+    system systemctl disable --now 5spot-reclaim-agent
+  fi
 }
 
 # remove_pod_networks removes the network namespaces of pods that ran without a mount namespace. The
@@ -67,14 +69,24 @@ reset_path() {
   printf "%s\n" "${path#"$root"}"
 }
 
-# remove_service deletes the service of k0s and its credential, without the help of k0s.
-remove_service() { rm -f "$units/multi-user.target.wants/k0sworker.service" "$unit" "$data_dir/kubelet.conf" "$kubelet_dir"/pki/kubelet-client-*; }
+# remove_service deletes the service of k0s, without the help of k0s.
+remove_service() { rm -f "$units/multi-user.target.wants/k0sworker.service" "$unit"; }
+
+remove_credential() { rm -f "$data_dir/kubelet.conf" "$kubelet_dir"/pki/kubelet-client-*; }
+
+# k0s_is_broken STATUS reports whether the program k0s is unusable, given the status of a call. That
+# is 126 if it is not executable, 127 if it is deleted, and higher if it crashes because it is cut
+# short. An empty file exits with 0.
+k0s_is_broken() { [ "$1" -ge 126 ] || [ ! -s "$(command -v "$k0s")" ]; }
+
+k0s_runs() { grep -qs " /run/k0s/status.sock$" "$root/proc/net/unix"; }
 
 # reset_k0s deletes the service and the directories of k0s, and fails if it is still installed.
 reset_k0s() {
   if owner_has_k0s_controller; then
     # k0s reset would also uninstall the controller, which the owner has installed since the join.
     remove_service
+    remove_credential
     return
   fi
   unmount_volumes || return 1
@@ -92,12 +104,15 @@ reset_k0s() {
   mkdir -p "$stubs"
   ln -sf /bin/true "$stubs/userdel" || return 1
   limit 180 env PATH="$stubs:$PATH" "$k0s" reset "$@"
-  # If k0s is deleted, cut short or empty, restore_files deletes the directories in the record.
-  if { [ $? -ge 126 ] || [ ! -s "$(command -v "$k0s")" ]; } && has_record && ! grep -qs " /run/k0s/status.sock$" "$root/proc/net/unix"; then
+  reset_status=$?
+  rm -rf "$stubs"
+  # A broken k0s has removed nothing. restore_files will delete its directories, but only the record
+  # shows that they held nothing else, and nothing may be deleted under a k0s that still runs.
+  if k0s_is_broken $reset_status && has_record && ! k0s_runs; then
     remove_service
+    remove_credential
     rm -rf "$root/run/k0s"
   fi
-  rm -rf "$stubs"
   [ ! -e "$unit" ] && [ ! -e "$data_dir/kubelet.conf" ]
 }
 
@@ -108,7 +123,11 @@ has_record() { grep -qsxF "machine $machine" "$record/data"; }
 is_lent_elsewhere() { [ -n "${cluster-}" ] && recorded cluster | grep -qvxF "$cluster"; }
 
 # shellcheck source=/dev/null
-load_record() { . "$record/files.sh" && . "$record/network.sh" && . "$record/units.sh"; }
+load_record() {
+  . "$record/files.sh"
+  . "$record/network.sh"
+  . "$record/units.sh"
+}
 
 # lock_record waits for another clean-up. The calling subshell holds the lock until it ends.
 lock_record() {
@@ -127,33 +146,76 @@ begin_restore() {
   if [ -s "$unit" ]; then
     cp "$unit" "$record/unit"
   elif [ ! -L "$unit" ]; then # a power cut has emptied it; a link is a mask of the owner
-    rm -f "$units/multi-user.target.wants/k0sworker.service" "$unit"
+    remove_service
   fi
   flush "$record" "$record/leaving" "$record/unit"
   load_record
 }
 
-# finish_restore deletes the record once all changes are on the disks. If the variable unrestored has
-# lines, it fails instead, and leaves them in the record for the guard or the next join.
+# changed_paths prints the paths below which a loan changes files.
+changed_paths() {
+  printf "%s\n" etc opt var/lib var/log
+  recorded directory
+  recorded program
+  cut -d " " -f 3- "$record/replaced" 2>/dev/null
+}
+
+# changed_disks prints the mount points of those paths.
+changed_disks() {
+  changed_paths | while IFS= read -r path; do
+    disk_of "$path"
+  done | sort -u
+}
+
+sync_changed_disks() { changed_disks | tr "\n" "\000" | limit 60 xargs -0 sync -f; }
+
+# delete_record also deletes the unit of the guard, which runs from the record. The file "data" goes
+# first, because a record without it is ignored.
+delete_record() {
+  rm -f "$units/multi-user.target.wants/5spot-guard.service" "$units/5spot-guard.service"
+  rm -rf "$record/data" "$record"
+}
+
+# remove_guard is the last step of a clean-up. A guard that runs the clean-up itself ends afterwards.
+remove_guard() {
+  if [ -z "${in_guard-}" ]; then
+    system systemctl stop 5spot-guard.service 2>/dev/null
+  fi
+  delete_record
+  system systemctl daemon-reload
+  system systemctl reset-failed k0sworker.service 5spot-guard.service 5spot-protect.service 2>/dev/null || true
+}
+
+# postpone_restore LINES logs the files that cannot be restored yet, and lists them in the record.
+# The guard and the next join try them again. The list gets its name once it is on the disk.
+postpone_restore() {
+  printf "%s\n" "$1" | sed "s/^[^ ]* [^ ]* /This file cannot be restored yet: /" | logger -s -t 5spot-join
+  printf "%s\n" "$1" >"$record/unrestored-new" || return
+  flush "$record/unrestored-new"
+  mv "$record/unrestored-new" "$record/unrestored"
+}
+
+# finish_restore LINES ends a clean-up. LINES names the files that it could not restore, each as
+# "AGE CHECKSUM PATH". With such files, it keeps the record and fails. Otherwise it deletes the record,
+# but only after the restored host is on the disks, so that a clean-up can follow any power cut.
 finish_restore() {
   rm -rf "$record/private"
-  printf "%s\n" etc opt var/lib var/log "$(recorded directory && recorded program && cut -d " " -f 3- "$record/replaced" 2>/dev/null)" |
-    while IFS= read -r path; do disk_of "$path"; done | sort -u | tr "\n" "\000" | limit 60 xargs -0 sync -f
-  if [ -z "${unrestored-}" ]; then
-    remove_guard
-    return
+  sync_changed_disks
+  if [ -n "$1" ]; then
+    postpone_restore "$1"
+    return 1
   fi
-  printf "%s\n" "$unrestored" | sed "s/^[^ ]* [^ ]* /This file cannot be restored yet: /" | logger -s -t 5spot-join
-  printf "%s\n" "$unrestored" >"$record/unrestored-new" && flush "$record/unrestored-new" && mv "$record/unrestored-new" "$record/unrestored"
-  return 1
+  remove_guard
 }
 
 # restore_host removes what the record shows to be new. The settings of the network come before the
 # firewall, whose rules keep the LAN from 127.0.0.1 while route_localnet is set.
 restore_host() {
   begin_restore || return 0
+  unrestored="" # restore_rest and restore_files put the lines for finish_restore here
   if [ -e "$record/unrestored" ]; then # a repetition would undo what the owner has changed since
-    restore_rest && finish_restore
+    restore_rest || return 1
+    finish_restore "$unrestored"
     return
   fi
   end_idle
@@ -170,7 +232,20 @@ restore_host() {
   fi
   remove_units
   restore_files
-  finish_restore
+  finish_restore "$unrestored"
+}
+
+# leave_other_k0s removes only the units and the files of the join, if there is a record of it.
+leave_other_k0s() {
+  echo "k0s on this host belongs to ${owner:-its owner}, not to Machine $machine: it is not removed" >&2
+  has_record || return 0
+  load_record
+  remove_units
+  unrestored=""
+  if [ -s "$record/replaced" ]; then
+    unrestored=$(restore_replaced)
+  fi
+  finish_restore "$unrestored"
 }
 
 # clean_up restores the host to its state before it joined, and fails if k0s remains. It removes only
@@ -183,14 +258,12 @@ clean_up() (
   fi
   installed=true
   if ! read_unit || [ -z "$words" ] || [ -e "$record/unrestored" ]; then
-    installed=false owner=$(recorded machine) owner=${owner:-$machine}
+    installed=false
+    owner=$(recorded machine)
+    owner=${owner:-$machine}
   fi
   if [ "$owner" != "$machine" ]; then
-    echo "k0s on this host belongs to ${owner:-its owner}, not to Machine $machine: it is not removed" >&2
-    has_record && load_record || return 0
-    remove_units
-    [ ! -s "$record/replaced" ] || unrestored=$(restore_replaced)
-    finish_restore
+    leave_other_k0s
     return
   fi
   if $installed; then
@@ -205,6 +278,6 @@ clean_up() (
     reset_k0s
   else # a power cut can leave parts of a record, which is valid only with the name of a Machine
     uninstall_agent
-    rm -rf "$units/multi-user.target.wants/5spot-guard.service" "$units/5spot-guard.service" "$record"
+    delete_record
   fi
 ) </dev/null

@@ -37,7 +37,9 @@ resolved() { readlink -f "$1" || printf "%s\n" "$1"; }
 # existing PATH prints the innermost directory of a path that exists.
 existing() {
   path=$root$1
-  while [ ! -d "$path/" ]; do path=${path%/*}; done
+  while [ ! -d "$path/" ]; do
+    path=${path%/*}
+  done
   printf "%s/\n" "$path"
 }
 
@@ -65,7 +67,13 @@ read_unit() {
   if [ ! -e "$unit" ]; then
     unit=$root/etc/init.d/k0sworker
   fi
-  words=$(grep -s . "$unit" || { [ -e "$record/data" ] && grep -s . "$record/unit"; }) || [ -e "$unit" ] || return 1
+  words=$(grep -s . "$unit")
+  if [ -z "$words" ] && [ -e "$record/data" ]; then
+    words=$(grep -s . "$record/unit")
+  fi
+  if [ -z "$words" ] && [ ! -e "$unit" ]; then
+    return 1
+  fi
   set -f
   for word in $(printf %s "$words" | tr -d \"); do
     case $word in
@@ -90,6 +98,12 @@ path_in() { printf "%s\n" "${1#*=}" | sed "s/[\]x20/ /g"; }
 # profile prints the configuration that k0s has written for the kubelet from its worker profile.
 profile() { cat "$root/run/k0s/kubelet/config.yaml" || cat "$data_dir/kubelet-config.yaml"; } 2>/dev/null
 
+# has_credential reports whether the kubelet has exchanged the join token for a credential.
+has_credential() { [ -s "$data_dir/kubelet.conf" ]; }
+
+# server_in TOKEN prints the URL of the API server in the file of a join token.
+server_in() { base64 -d <"$root$1" | gunzip | sed -n "s/^ *server: *//p"; } 2>/dev/null
+
 # owner_has_kubernetes reports whether another Kubernetes is installed directly on the host. It uses
 # the same names for cgroups, firewall rules and directories.
 owner_has_kubernetes() {
@@ -108,9 +122,12 @@ owner_has_k0s_controller() { [ -e "$units/k0scontroller.service" ] || [ -e "$roo
 # ask_owner repeats the check for /etc/5spot/keep and the listed programs. If that refuses, k0s must
 # not start, and the file "leaving" has the status.
 ask_owner() {
-  sh "$record/join.sh" "$root" check-owner >/dev/null && return
-  echo $? >"$record/leaving"
-  return 1
+  sh "$record/join.sh" "$root" check-owner >/dev/null
+  status=$?
+  if [ $status != 0 ]; then
+    echo $status >"$record/leaving"
+    return 1
+  fi
 }
 
 # write_existing VALUE FILE... writes a value into those files of the kernel that exist.

@@ -1,15 +1,25 @@
 # shellcheck shell=sh disable=SC2154
 # The functions of join.sh for spec.lendWhileLocked. Package desk of the agent has the same rules.
 
+show_session() {
+  system loginctl show-session "$1" -p Name -p Class -p State -p Remote -p RemoteHost -p LockedHint -p Leader \
+    -p Service -p TTY
+}
+
+# has_ended ID reports whether logind answers, and no longer lists a session.
+has_ended() {
+  listed=$(system loginctl list-sessions --no-legend) || return 1
+  ! printf '%s\n' "$listed" | grep -qE "^ *$1( |$)"
+}
+
 # sessions prints the properties of each session after an empty line. It skips one that has just ended.
 sessions() {
   listed=$(system loginctl list-sessions --no-legend) || return 1
   for id in $(printf '%s\n' "$listed" | awk '{ print $1 }'); do
     echo
-    system loginctl show-session "$id" -p Name -p Class -p State -p Remote -p RemoteHost -p LockedHint -p Leader \
-      -p Service -p TTY && continue
-    listed=$(system loginctl list-sessions --no-legend) || return 1
-    ! printf '%s\n' "$listed" | grep -qE "^ *$id( |$)" || return 1
+    if ! show_session "$id" && ! has_ended "$id"; then
+      return 1
+    fi
   done
 } </dev/null 2>/dev/null
 
@@ -67,7 +77,11 @@ desk_obstacle() {
 # desk_is_free reports whether listed programs are tolerated. Otherwise it sets obstacle.
 desk_is_free() {
   obstacle=''
-  [ -n "$(values desk)" ] && obstacle=$(desk_obstacle) && [ -z "$obstacle" ]
+  if [ -z "$(values desk)" ]; then
+    return 1
+  fi
+  obstacle=$(desk_obstacle) || return 1
+  [ -z "$obstacle" ]
 }
 
 # explain_desk writes to the journal only, because the log of k0smotron would be a history of locks.

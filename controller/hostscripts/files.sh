@@ -15,57 +15,35 @@ SHARED_DIRECTORIES='/var/lib/kubelet /etc/k0s/containerd.d /etc/k0s /etc/cni/net
 # taken_by_reset prints the files that k0s reset may delete although the host has them before the join.
 taken_by_reset() {
   printf '/etc/cni/net.d/%s\n' 10-calico.conflist calico-kubeconfig 10-kuberouter.conflist
-  for bundle in "$root"/var/lib/k0s/images/*; do printf '%s\n' "${bundle#"$root"}"; done
+  for bundle in "$root"/var/lib/k0s/images/*; do
+    printf '%s\n' "${bundle#"$root"}"
+  done
 }
 
 # is_there PATH also reports a link whose target is missing.
 is_there() { [ -e "$1" ] || [ -L "$1" ]; }
 
+is_file_or_link() { [ -f "$1" ] || [ -L "$1" ]; }
+
+# copy_file SOURCE TARGET gives the copy its name once it is complete. Image bundles are large, so it
+# links them where possible.
+copy_file() {
+  copy=$(aside "$2")-new
+  mkdir -p "${2%/*}"
+  case $1 in
+    */images/*) ln -f "$1" "$copy" 2>/dev/null || cp -pP "$1" "$copy" ;;
+    *) cp -pP "$1" "$copy" ;;
+  esac || return 1
+  flush "$copy"
+  mv "$copy" "$2"
+}
+
 # copy_files FROM TO copies the files and links named on its input that exist in FROM but not in TO.
-# Image bundles are large, so it links them where possible. A copy gets its name once it is complete.
 copy_files() {
   while IFS= read -r file; do
-    if { [ ! -f "$1$file" ] && [ ! -L "$1$file" ]; } || is_there "$2$file"; then
-      continue
+    if is_file_or_link "$1$file" && ! is_there "$2$file"; then
+      copy_file "$1$file" "$2$file" || return 1
     fi
-    mkdir -p "$2${file%/*}"
-    copy=$(aside "$2$file")-new
-    case $file in
-      */images/*) ln -f "$1$file" "$copy" 2>/dev/null || cp -pP "$1$file" "$copy" ;;
-      *) cp -pP "$1$file" "$copy" ;;
-    esac && flush "$copy" && mv "$copy" "$2$file" || return 1
-  done
-}
-
-# nanoseconds FORMAT PATH prints a time of a file, or nothing if stat or the file system does not know
-# it. FORMAT names it in seconds and as text, because uutils has the fraction only in the text.
-nanoseconds() { stat -c "$1" "$2" 2>/dev/null | sed -n 's/^\([0-9]*\).*:[0-9]*\.\([0-9]\{9\}\).*/\1\2/p'; }
-
-# born_since NANOSECONDS PATH reports whether a file is known to be created at that time or later.
-born_since() { [ "$(nanoseconds '%W %w' "$2")" -ge "$1" ]; } 2>/dev/null
-
-# list_uploads TOKEN prints those of k0smotron's own files, named on its input, that it has created
-# rather than overwritten, with their checksums and new directories. It writes the token first, and
-# the token's directory just before.
-list_uploads() {
-  since=$(nanoseconds '%Y %y' "$root$1")
-  if [ -z "$since" ]; then
-    return
-  fi
-  list_directories "$1" $((since - 2000000000))
-  while IFS= read -r file; do
-    if born_since "$since" "$root$file"; then
-      printf '%s %s\n' "$(checksum "$file")" "$file"
-      list_directories "$file" $((since - 2000000000))
-    fi
-  done
-}
-
-list_directories() {
-  directory=${1%/*}
-  while [ "${directory%/*}" != "$directory" ] && born_since "$2" "$root$directory"; do
-    printf 'directory %s\n' "$directory"
-    directory=${directory%/*}
   done
 }
 
@@ -82,13 +60,19 @@ remove_uploads() {
   done
 }
 
+# paths_of_cluster prints the paths that the clean-up removes, unless the host has them before the join.
 # shellcheck disable=SC2086 # lists of paths
+paths_of_cluster() {
+  printf '%s\n' $NODE_PATHS $SHARED_DIRECTORIES
+  recorded created
+  recorded program
+  for path in "$root"/run/netns/*; do
+    printf '%s\n' "${path#"$root"}"
+  done
+}
+
 record_files() {
-  {
-    printf '%s\n' $NODE_PATHS $SHARED_DIRECTORIES
-    recorded created && recorded program
-    for path in "$root"/run/netns/*; do printf '%s\n' "${path#"$root"}"; done
-  } | while IFS= read -r path; do
+  paths_of_cluster | while IFS= read -r path; do
     if [ -e "$root$path" ]; then
       printf '%s\n' "$path"
     fi
@@ -96,7 +80,7 @@ record_files() {
   recorded directory | while IFS= read -r path; do
     find "$root$path" -type d -exec stat -c '%a %u:%g %n' {} + 2>/dev/null
   done >"$record/directories"
-  { user_files && values overwritten; } | while IFS= read -r path; do
+  placed_files | while IFS= read -r path; do
     printf '%s %s\n' "$(disk_of "$path")" "$path"
   done >"$record/disks"
   taken_by_reset | copy_files "$root" "$record/kept"
@@ -105,126 +89,113 @@ record_files() {
 # aside PATH prints the name of the earlier file during the loan.
 aside() { printf '%s\n' "${1%/*}/.${1##*/}.5spot"; }
 
-# user_files prints the paths of the user's files. k0smotron has uploaded the first one as file-1.
-user_files() {
-  values file | awk -v directory="$PWD" '{ print (/^\// ? "" : directory "/") $0 }'
+# is_on_its_disk PATH reports whether the file system that had a path at the join is mounted there. If
+# it is not, a missing file may just be out of sight. /run/user is gone for good after a logout.
+is_on_its_disk() {
+  case $1 in /run/user/*) return 0 ;; esac
+  ! is_new disks "$(disk_of "$1") $1"
 }
 
-# place SOURCE PATH CHECKSUM only renames an earlier file or link, which so keeps its owner and attributes.
-# The content and a line "old|new CHECKSUM PATH" in the list "replaced" are on the disk before that.
-place() {
-  target=$root$2 original=$(aside "$root$2") mode=0$(stat -Lc %a "$1") user='' age=new
-  if is_there "$original" || [ -d "$target" ] || [ -c "$target" ]; then
-    return 1
-  elif is_there "$target"; then
-    age=old
-  fi
-  if [ -f "$target" ] && [ ! -L "$target" ] && [ "$3" != unknown ]; then # k0s stays root's
-    user=$(stat -c %u:%g "$target") allowed=0$(stat -c %a "$target")
-    case $(ls -ld "$target") in ??????????+*) allowed=$((allowed & ~070)) ;; esac # the mask of an ACL
-    mode=$(printf %o $((mode & (allowed | 0111))))
-  fi
-  list_missing "$2" >>"$record/uploads"
-  printf '%s %s %s\n' $age "$3" "$2" >>"$record/replaced" || return 1
-  flush "$record/uploads" "$record/replaced"
-  [ -d "${target%/*}/" ] || install -d -m 700 "${target%/*}" || return 1
-  open_directories "$2" $((0$mode & 044))
-  install -m "$mode" ${user:+-o "${user%:*}" -g "${user#*:}"} "$1" "$original-new" || return 1
-  flush "$original-new"
-  [ $age = new ] || mv "$target" "$original" || return 1
-  mv "$original-new" "$target"
-}
-
-# open_directories PATH BITS lets those with these read bits also enter the new directories of a path.
-open_directories() {
-  while set -- "${1%/*}" "$2" && grep -qxF "directory $1" "$record/uploads"; do
-    chmod "$(printf %o $((0$(stat -c %a "$root$1") | $2 | $2 >> 2)))" "$root$1"
-  done
-}
-
-# list_missing PATH prints the directories that a new file needs, for remove_uploads.
-list_missing() {
-  while set -- "${1%/*}" && [ ! -d "$root$1/" ]; do printf 'directory %s\n' "$1"; done
-}
-
-# place_files leaves the path at which it fails in file. The download overwrites only a copy of the
-# host's own k0s, which the join uses if the download server does not answer.
-place_files() {
-  staged=$root/run/5spot-join/file
-  : >"$record/replaced"
-  for number in $(user_files | awk '{ print NR }'); do
-    file=$(user_files | sed -n "${number}p")
-    place "$staged-$number" "$file" "$(cksum <"$staged-$number" | tr ' ' -)" || return 1
-  done
-  file=$(values overwritten)
-  if [ -f "$root$file" ]; then
-    place "$root$file" "$file" unknown
-  elif [ -n "$file" ] && [ -L "$root$file" ]; then
-    : >"$staged-0" && place "$staged-0" "$file" unknown
-  fi
-}
-
-# note_download completes the line of a k0s that the download has replaced.
-note_download() {
-  file=$(recorded program)
-  if grep -qxF "old unknown $file" "$record/replaced"; then
-    flush "$root$file"
-    printf 'old %s %s\n' "$(checksum "$file")" "$file" >>"$record/replaced"
-  fi
-}
-
-# restore_file AGE CHECKSUM PATH can run twice. A file that was edited during the loan stays, or is
-# renamed if there was an earlier one. It fails while the file system is read-only or not mounted.
-restore_file() {
-  target=$root$3 original=$(aside "$root$3") now=$(checksum "$3")
-  rm -f "$original-new"
-  if [ "$1" = kept ]; then
-    printf '%s\n' "$3" | copy_files "$record/kept" "$root"
-  elif [ "$1" = new ] && [ "$2" = "$now" ]; then
-    rm -f "$target"
-  elif [ "$1" = new ] || ! is_there "$original"; then # /run/user is gone for good after a logout
-    [ "${3#/run/user/}" != "$3" ] || ! is_new disks "$(disk_of "$3") $3"
+# remove_new_file CHECKSUM PATH removes a file that the join has created, unless it has been edited.
+remove_new_file() {
+  if [ "$(checksum "$2")" = "$1" ]; then
+    rm -f "$root$2"
   else
-    if [ "$2" != unknown ] && [ "$2" != "$now" ] && is_there "$target"; then
-      mv "$target" "$target.5spot-$now" || return
-      logger -t 5spot-join -- "$3 is restored; the version that was edited during the loan is $3.5spot-$now"
-    fi
-    mv -f "$original" "$target"
+    is_on_its_disk "$2"
   fi
+}
+
+# save_edits CHECKSUM PATH renames a file that has been edited during the loan.
+save_edits() {
+  current=$(checksum "$2")
+  if is_there "$root$2" && [ "$1" != unknown ] && [ "$1" != "$current" ]; then
+    mv "$root$2" "$root$2.5spot-$current" || return 1
+    logger -t 5spot-join -- "$2 is restored; the version that was edited during the loan is $2.5spot-$current"
+  fi
+  return 0
+}
+
+# restore_original CHECKSUM PATH gives the owner's file its name back. If it is missing, it has that
+# name already, or its disk is not mounted.
+restore_original() {
+  original=$(aside "$root$2")
+  if is_there "$original"; then
+    save_edits "$1" "$2" || return 1
+    mv -f "$original" "$root$2"
+  else
+    is_on_its_disk "$2"
+  fi
+}
+
+# restore_file AGE CHECKSUM PATH undoes what the loan has done to a file, and can run twice. It fails
+# while the file system is read-only or not mounted. CHECKSUM is that of the content which the join has
+# put there. AGE says what the host had before:
+#   new   no file
+#   old   a file, which the join has renamed
+#   kept  a file that k0s reset deletes, of which the record has a copy
+restore_file() {
+  rm -f "$(aside "$root$3")-new" # a copy that a power cut has interrupted
+  case $1 in
+    new) remove_new_file "$2" "$3" ;;
+    old) restore_original "$2" "$3" ;;
+    kept) printf '%s\n' "$3" | copy_files "$record/kept" "$root" ;;
+  esac
 } 2>/dev/null
 
 # restore_each calls restore_file for the lines of its input, and prints those for which it fails.
 restore_each() {
   while IFS= read -r line; do
-    sum=${line#* }
-    restore_file "${line%% *}" "${sum%% *}" "${sum#* }" || printf '%s\n' "$line"
+    after_age=${line#* }
+    if ! restore_file "${line%% *}" "${after_age%% *}" "${after_age#* }"; then
+      printf '%s\n' "$line"
+    fi
   done
 }
 
-restore_replaced() { sed '1!G;h;$!d' "$record/replaced" 2>/dev/null | restore_each; }
-restore_kept() (cd "$record/kept" 2>/dev/null && find . ! -type d | sed 's/^./kept - /' | restore_each)
+reverse_lines() { sed '1!G;h;$!d' "$1"; } 2>/dev/null
 
-# restore_rest tries the files again that a clean-up could not restore, and fails if nothing changes.
+# list_kept prints a line for restore_each for each copy in the record.
+list_kept() (
+  cd "$record/kept" 2>/dev/null || exit 0
+  find . ! -type d | sed 's/^./kept - /'
+)
+
+# restore_replaced begins with the last line, because note_download corrects an earlier one.
+restore_replaced() { reverse_lines "$record/replaced" | restore_each; }
+
+# restore_all restores the files of both kinds, and prints the lines of those for which it fails.
+restore_all() {
+  restore_replaced
+  list_kept | restore_each
+}
+# restore_rest tries the files again that a clean-up could not restore, and sets unrestored to those
+# that remain. It fails if it has restored none.
 restore_rest() {
   unrestored=$(restore_each <"$record/unrestored")
-  [ -n "$unrestored" ] || grep '^directory ' "$record/uploads" | sort -r | remove_uploads
-  [ -z "$unrestored" ] || [ "$unrestored" != "$(cat "$record/unrestored")" ]
+  if [ -z "$unrestored" ]; then
+    grep '^directory ' "$record/uploads" | sort -r | remove_uploads
+    return 0
+  fi
+  [ "$unrestored" != "$(cat "$record/unrestored")" ]
 }
 
 # is_new LIST LINE reports whether a line is missing from a list of the record. It fails without that
 # list, so that nothing is removed on a guess.
 is_new() {
   grep -qsxF -e "$2" "$record/$1"
-  [ $? = 1 ]
+  found=$? # 0 for a match, 1 for none, and 2 without the list
+  [ $found = 1 ]
 }
 
 # remove_token removes the join token once. A later file at that path belongs to the next join.
 remove_token() {
   token=$(recorded token)
-  if [ -n "$token" ] && [ ! -e "$record/token-removed" ] && rm -f "$root$token"; then
-    flush "$root${token%/*}/"
-    touch "$record/token-removed"
+  if [ -z "$token" ] || [ -e "$record/token-removed" ]; then
+    return
   fi
+  rm -f "$root$token" || return 0
+  flush "$root${token%/*}/"
+  touch "$record/token-removed"
 }
 
 # remove_pod_files removes the logs of the pods, and notes the IDs of their containers for
@@ -269,8 +240,12 @@ remove_new() {
 empty_directories() {
   recorded directory | while IFS= read -r path; do
     data_dir=$root$(recorded directory | head -n 1) kubelet_option=$path kubelet_dir=$root$path
-    if [ "$path" != /var/lib/kubelet ] || ! owner_has_kubernetes; then
-      [ ! -e "$root/run/k0s/status.sock" ] && unmount_volumes && rm -rf "$root$path" 2>/dev/null
+    if [ "$path" = /var/lib/kubelet ] && owner_has_kubernetes; then
+      continue
+    elif [ -e "$root/run/k0s/status.sock" ]; then
+      continue
+    elif unmount_volumes; then
+      rm -rf "$root$path" 2>/dev/null
     fi
   done
 }
@@ -284,6 +259,7 @@ restore_directories() {
   done <"$record/directories"
 }
 
+# restore_files sets unrestored to the lines of the files that it cannot restore.
 # shellcheck disable=SC2086 # lists of paths
 restore_files() {
   if ! owner_has_kubernetes; then
@@ -293,12 +269,16 @@ restore_files() {
     remove_new remove_tree $NODE_PATHS
   fi
   if ! owner_has_k0s_controller; then
-    recorded created | while IFS= read -r file; do remove_new "rm -f" "$file"; done
+    recorded created | while IFS= read -r file; do
+      remove_new "rm -f" "$file"
+    done
     empty_directories
   fi
-  [ -s "$root$(recorded program)" ] || remove_new "rm -f" "$(recorded program)" # the download has failed
+  if [ ! -s "$root$(recorded program)" ]; then # the download has failed
+    remove_new "rm -f" "$(recorded program)"
+  fi
   restore_directories
-  unrestored=$(restore_replaced && restore_kept)
+  unrestored=$(restore_all)
   # An installer that is killed at its start leaves this, and no agent that could uninstall it.
   rm -f "$root/var/lib/5spot-reclaim-agent/servers"
   # k0smotron derives this file from a key that it uploads for a control plane behind an ingress.

@@ -97,11 +97,12 @@ fault_of() {
 
 # fails PROGRAM ARGUMENT... reports whether a program fails, and prints its fault if so.
 fails() {
-  if system "$@" >/dev/null; then
+  system "$@" >/dev/null
+  status=$?
+  if [ $status = 0 ]; then
     return 1
-  else
-    fault_of $? "${1%%-*}"
   fi
+  fault_of $status "${1%%-*}"
 }
 
 # is_too_new reports whether the table has a port range or an NFLOG target of a newer iptables, for
@@ -149,8 +150,10 @@ has_misread_match() {
 # cannot be tested, obstacle is the reason.
 survives_restore() {
   iptables=$(iptables_for "$1") obstacle=''
-  listing=$(list_filter "$1") || obstacle=$(fault_of $? nft)
-  if [ -n "$obstacle" ]; then
+  listing=$(list_filter "$1")
+  status=$?
+  if [ $status != 0 ]; then
+    obstacle=$(fault_of $status nft)
     ! system "$iptables-save" -t filter 2>&1 | grep -qE '^-A |incompatible|Parsing nftables rule'
     return
   fi
@@ -173,22 +176,6 @@ would_hide_ports() {
   system "${1}tables-save" -t filter | grep -qE ' -m (tcp|udp|mark) (! )?--'
 } 2>/dev/null </dev/null
 
-# firewalld_blocks_pods reports whether firewalld is known to reject the traffic between pods. Any source
-# may be the pod CIDR. Otherwise pods are in the default zone, to which the policies of Docker and libvirt
-# do not apply. With the backend iptables, the rules of kube-router come first.
-firewalld_blocks_pods() {
-  ! grep -q '^FirewallBackend=iptables' "$root/etc/firewalld/firewalld.conf" || return 1
-  zone=$(system firewall-cmd --get-default-zone) || return 1
-  { system firewall-cmd --list-all-zones && system firewall-cmd --list-all-policies; } | awk -v zone="$zone" -v version="$(system firewall-cmd --version)" '
-    /^[^ \t]/ { name = $1 }
-    /^  target: / { target[name] = $2 }
-    /^  sources: [^ ]/ || /^  interfaces: .*(kube-bridge|cni0|[+*])/ { may_pass = 1 }
-    /^  masquerade: yes/ && name == zone && version ~ /^0/ { may_pass = 1 }
-    /^  (in|e)gress-zones: / && ($2 == "ANY" || index($0 " ", " " zone " ")) { sides[name]++ }
-    sides[name] == 2 && (target[name] == "ACCEPT" || /^\trule .* accept/) { may_pass = 1 }
-    END { exit (may_pass || target[zone] !~ /default|REJECT|DROP/) }'
-} 2>/dev/null </dev/null
-
 # check_firewall refuses if kube-router could change what the firewall does.
 check_firewall() {
   otherwise="or set spec.hostNetworking to Dedicated (docs/start/workstation.md#nftables-rules)"
@@ -207,14 +194,3 @@ check_firewall() {
     refuse "$FIREWALL_AT_RISK" "kube-router would change its firewall, because $iptables cannot save and restore the nftables table \"$family filter\"; move the affected rules to another table if nft has written them, $otherwise"
   done
 }
-
-# report_firewalls logs what the firewall of the owner does to the cluster. Only the owner may open it.
-report_firewalls() {
-  ports="the ports of kube-router (179) and the kubelet ($(values port))"
-  if system firewall-cmd --state >/dev/null; then
-    say "firewalld is active. Unless it is set up as in docs/start/workstation.md, it blocks the traffic of pods, and $ports"
-  fi
-  if grep -qsiE "^ENABLED=.?yes" "$root/etc/ufw/ufw.conf"; then
-    say "ufw is active. Unless it is set up as in docs/start/workstation.md, it blocks $ports"
-  fi
-} </dev/null

@@ -69,7 +69,7 @@ func TestFirewalld_BlocksPodsUnlessSomethingMayAcceptThem(t *testing.T) {
 		} {
 			h := newHost(t, path)
 			test.install(t, &h)
-			status, output := h.sh(t, "-c", "root="+h.root+"; . ./common.sh; . ./firewall.sh; firewalld_blocks_pods")
+			status, output := h.sh(t, "-c", "root="+h.root+"; . ./common.sh; . ./podnetwork.sh; firewalld_blocks_pods")
 			require.Empty(t, output, name)
 			require.Equal(t, test.blocks, status == 0, name)
 		}

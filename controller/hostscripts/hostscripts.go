@@ -126,11 +126,22 @@ func JoinFiles(join Join) []File {
 	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
 	files := []File{{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode}}
-	for _, name := range []string{"files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "isolation.sh", "firewall.sh", "checks.sh", "prepare.sh", "desk.sh", "start.sh", "join.sh"} {
+	for _, name := range uploadedScripts() {
 		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
 	}
 	files = append(files, dedicatedFiles(join)...)
 	return append(files, File{Path: directory + "/data", Content: data(join, config), Permissions: mode})
+}
+
+// uploadedScripts returns the scripts that every host gets besides clean.sh.
+func uploadedScripts() []string {
+	return []string{
+		"files.sh", "network.sh", "units.sh",
+		"guard.sh", "node.sh", "profile.sh", "reclaim.sh",
+		"protect.sh", "nftables.sh",
+		"isolation.sh", "firewall.sh", "podnetwork.sh", "checks.sh", "record.sh", "place.sh", "prepare.sh",
+		"programs.sh", "desk.sh", "start.sh", "join.sh",
+	}
 }
 
 // minArgvBytes is the CRD's minimum length of an entry that is only searched for in arguments.

@@ -48,7 +48,8 @@ homes() {
 real_directories() {
   grep '^/.' | sort -u | while IFS= read -r path; do
     real=$(limit 5 readlink -f "$root$path")
-    if [ $? -ge 124 ]; then
+    status=$?
+    if [ $status -ge 124 ]; then
       link_target "$path"
     elif [ -d "$real" ] || [ "$path" = /media ] || [ "$path" = /run/media ]; then
       printf '%s\n' "${real#"$root"}"
@@ -76,17 +77,18 @@ hidden_directories() {
     awk '{ for (outer in printed) if (index($0, outer "/") == 1) next; printed[$0]; print }'
 }
 
-# is_hidden PATH reports whether the cluster does not see a path of the host.
-is_hidden() {
+# is_below PATH DIRECTORIES reports whether a path is in one of some directories, one on each line.
+is_below() {
   while IFS= read -r directory; do
-    case $1/ in "$directory"/*) return 0 ;; esac
+    case $1/ in "${directory:-none}"/*) return 0 ;; esac
   done <<LIST
-$hidden
-/tmp
-/var/tmp
+$2
 LIST
   return 1
 }
+
+# is_hidden PATH reports whether the cluster does not see a path of the host.
+is_hidden() { is_below "$1" "$hidden" || is_below "$1" /tmp || is_below "$1" /var/tmp; }
 
 # check_isolation refuses if the host cannot do what spec.hostIsolation demands.
 check_isolation() {
@@ -146,7 +148,10 @@ install_namespace() {
 # searches /opt/containerd/bin before the programs of k0s, whatever its version. Critical and Guaranteed
 # pods (-997) stay behind the others, and sandboxes (-998), which use no memory, keep their score.
 install_runc_wrapper() {
-  mkdir -p "$1" && echo '#!/bin/sh' >"$1/runc" && chmod 700 "$1/runc" && cat >>"$1/runc"
+  mkdir -p "$1" || return 1
+  echo '#!/bin/sh' >"$1/runc" || return 1
+  chmod 700 "$1/runc" || return 1
+  cat >>"$1/runc"
 } <<'SCRIPT'
 scores='s/"oomScoreAdj":[0-9]+/"oomScoreAdj":1000/; s/"oomScoreAdj":-997/"oomScoreAdj":990/'
 for argument; do
@@ -156,11 +161,34 @@ done
 exec env PATH="${PATH#*:}" runc "$@"
 SCRIPT
 
-# hide_files prints the settings that make the hidden directories empty and read-only, except for the
-# directories of k0s and the user's files in them. /tmp has the sockets of X11 and ssh-agent.
-hide_files() {
-  echo PrivateTmp=yes
-  printf '%s\n' "$hidden" | sed 's/$/:ro/; s/.* .*/"&"/; s/^/TemporaryFileSystem=/'
+# is_hidden_file PATH also reports a file that a symbolic link leads into a hidden directory.
+is_hidden_file() {
+  real=$(resolved "$(existing "$1")")
+  is_hidden "$1" || is_hidden "${real#"$root"}"
+}
+
+# hidden_user_files prints those of the user's files that k0s would not see. It sees all of its own
+# directories. A unit cannot name a path with a control character.
+hidden_user_files() {
+  user_files | grep -v '[[:cntrl:]]' | while IFS= read -r file; do
+    if is_hidden_file "$file" && ! is_below "$file" "$(values k0s-directory)"; then
+      printf '%s\n' "$file"
+    fi
+  done
+}
+
+# escape_for_unit turns its input into text that can stand between double quotes in a unit.
+escape_for_unit() { sed 's/["\]/\\&/g; s/%/%%/g'; }
+
+# show_user_files prints the settings that let k0s read the user's files in hidden directories. With
+# the "-", k0s also starts if the owner has deleted one.
+show_user_files() {
+  hidden_user_files | escape_for_unit | sed 's/.*/BindReadOnlyPaths="-&"/'
+}
+
+# show_k0s_directories prints the settings that let k0s use its directories if they are in hidden
+# ones, by their given and their real names.
+show_k0s_directories() {
   {
     values k0s-directory
     k0s_directories
@@ -170,18 +198,24 @@ hide_files() {
       printf 'BindPaths="%s"\n' "$path"
     fi
   done
-  user_files | grep -v '[[:cntrl:]]' | grep -vF "$(echo // && values k0s-directory | sed 's|$|/|')" | while IFS= read -r path; do
-    real=$(resolved "$(existing "$path")")
-    if is_hidden "$path" || is_hidden "${real#"$root"}"; then
-      printf '%s\n' "$path" | sed 's/["\]/\\&/g; s/%/%%/g; s/.*/BindReadOnlyPaths="-&"/'
-    fi
-  done
 }
+
+# hide_files prints the settings that make the hidden directories empty and read-only, except for the
+# directories of k0s and the user's files in them. /tmp has the sockets of X11 and ssh-agent.
+hide_files() {
+  echo PrivateTmp=yes
+  printf '%s\n' "$hidden" | sed 's/$/:ro/; s/.* .*/"&"/; s/^/TemporaryFileSystem=/'
+  show_k0s_directories
+  show_user_files
+}
+
+# host_of_url removes everything but the name or address from the URL on its input.
+host_of_url() { sed -n 's|^https://\([^/]*\).*|\1|p' | sed 's/:[0-9]*$//; s/[][]//g'; }
 
 # api_addresses prints the addresses of the API server in the join token. They are looked up now,
 # because after a boot the name server may be behind a VPN that is not yet connected.
 api_addresses() {
-  base64 -d <"$root$(values token)" | gunzip | sed -n 's|^ *server: *https://\([^/]*\).*|\1|p' | sed 's/:[0-9]*$//; s/[][]//g' | while read -r name; do
+  server_in "$(values token)" | host_of_url | while read -r name; do
     printf '%s\n' "$name"
     system getent ahosts "$name"
   done | awk '$1 ~ /^[0-9.]+$/ || $1 ~ /^[0-9a-f]*:[0-9a-f:]+$/ { print $1 }' | sort -u

@@ -22,8 +22,10 @@ has_own_network() { [ "$(recorded network)" = own ]; }
 owner_runs_kubernetes() {
   owner_has_kubernetes || return 1
   set -- kubelet k3s k3s-agent rke2-server rke2-agent snap.k8s.kubelet snap.microk8s.daemon-kubelite
-  owner_has_k0s_controller || system systemctl --quiet is-active "$@" ||
-    system systemctl show --property=SubState "$@" | grep -q =start
+  if owner_has_k0s_controller || system systemctl --quiet is-active "$@"; then
+    return 0
+  fi
+  system systemctl show --property=SubState "$@" | grep -q =start
 }
 
 record_network() {
@@ -45,37 +47,6 @@ record_network() {
 
 # was_on SETTING reports whether a setting was 1 before the join.
 was_on() { grep -qxF "$root/proc/sys/$1:1" "$record/settings"; }
-
-# uplinks prints the Ethernet and Wi-Fi interfaces with a default route or the route to the API server.
-uplinks() {
-  {
-    system ip -4 route show default
-    system ip -6 route show default
-    for address in $(recorded api); do system ip route get "$address"; done
-  } 2>/dev/null | sed -n 's/.* dev \([A-Za-z0-9_.-]*\) .*/\1/p' | sort -u | while read -r link; do
-    if grep -qsx 1 "$root/sys/class/net/$link/type" && [ ! -e "$root/sys/class/net/$link/tun_flags" ]; then
-      echo "$link"
-    fi
-  done
-}
-
-# cards prints the physical interfaces, and the bridges, bonds and VLANs on top of them.
-cards() (
-  cd "$root/sys/class/net" || exit
-  find ./*/device ./*/lower_*/device ./*/lower_*/lower_*/device -prune | cut -d / -f 2 | grep -x '[A-Za-z0-9_.-]*'
-) 2>/dev/null
-
-# closed_routes prints a rule for each interface of its input that forwards only since k0s has turned that
-# on. Frames for a bridged VM stay on their interface. Another network than kube-bridge may need those routes.
-closed_routes() {
-  while read -r link; do
-    for family in ipv4 ipv6; do
-      if [ -z "${others-}" ] && ! grep -qF -e "/$family/conf/all/" -e "/$family/conf/$link/" "$record/forwarding"; then
-        echo "meta nfproto $family iifname \"$link\" oifname != \"$link\" oifname != \"kube-bridge\" drop"
-      fi
-    done
-  done
-}
 
 # is_listening PORT reports whether a program listens on a TCP port.
 is_listening() { grep -qsE ":$(printf %04X "$1") 0+:0000 0A " "$root/proc/net/tcp" "$root/proc/net/tcp6"; }
@@ -105,7 +76,11 @@ bundled() (
 # the cluster's chains and its rules in other chains. Podman has chains called CNI-, too, so these are
 # recognized by the IDs of the containers. The plugin portmap creates its common chains on demand.
 undo_rules() {
-  awk -v containers="$record/containers" -v shared="$(owner_runs_kubernetes && echo 1)" \
+  shared=''
+  if owner_runs_kubernetes; then
+    shared=1
+  fi
+  awk -v containers="$record/containers" -v shared="$shared" \
     -v had_ports="$(grep -s CNI-HOSTPORT-DNAT "$record/nftables" | head -n 1)" '
     function clusters(chain) {
       return (chain in of_pod) || (!shared && chain ~ /^(KUBE-|cali-)/) || (!had_ports && !others && chain ~ /^CNI-HOSTPORT-/)
@@ -205,7 +180,8 @@ list_nftables() {
 
 # is_unused reports whether a table or chain is new and has only what iptables creates implicitly.
 is_unused() {
-  is_new nftables "$*" && content=$(system nft list "$@" 2>/dev/null) || return 1
+  is_new nftables "$*" || return 1
+  content=$(system nft list "$@" 2>/dev/null) || return 1
   ! printf '%s\n' "$content" | grep -qvE '^[[:space:]]*(table .*|chain (INPUT|OUTPUT|FORWARD|PREROUTING|POSTROUTING) .|type .* policy accept;|[}])?$'
 }
 
@@ -240,7 +216,11 @@ remove_links() {
     fi
     case ${link##*/}:$(cat "$link/type" 2>/dev/null) in # 768 and 769 are IP-in-IP tunnels
       kube-bridge:* | kube-dummy-if:* | kube-ipvs0:* | *.calico:* | tun-???????????:76[89]) system ip link delete "${link##*/}" ;;
-      *) if [ -d "$link/bridge" ]; then new_bridge=true; fi ;;
+      *)
+        if [ -d "$link/bridge" ]; then
+          new_bridge=true
+        fi
+        ;;
     esac
   done
 }
@@ -266,8 +246,12 @@ remove_routes() {
 restore_forwarding() {
   restore_settings $ROUTER_SETTINGS
   # The setting for all interfaces has overwritten that of each.
-  grep -v /all/ "$record/forwarding" | while IFS= read -r file; do replace_setting "$file" 0 1; done
-  grep -s . "$record/advertisements" | while IFS= read -r file; do replace_setting "$file" 2 1; done
+  grep -v /all/ "$record/forwarding" | while IFS= read -r file; do
+    replace_setting "$file" 0 1
+  done
+  grep -s . "$record/advertisements" | while IFS= read -r file; do
+    replace_setting "$file" 2 1
+  done
 }
 
 # unload_bridge_filter uses rmmod, because modprobe -r would also unload the module bridge, which

@@ -52,7 +52,9 @@ raise_priority() {
 kill_cgroup() {
   if [ -e "$1/cgroup.kill" ]; then
     raise_priority "$1" # the write needs a lock of the kernel that an idle process may hold
-    echo 1 >"$1/cgroup.kill" && return
+    if echo 1 >"$1/cgroup.kill"; then
+      return
+    fi
   fi
   cgroup=$1
   # The patterns for grep: the PIDs killed so far, and 0, which stands for a process of another PID
@@ -63,7 +65,9 @@ kill_cgroup() {
     # shellcheck disable=SC2086 # one argument for each process
     kill -9 $pids
     raise_priority "$cgroup"
-    [ ${#pids} -gt 100000 ] || set -- "$@" -e "$pids"
+    if [ ${#pids} -le 100000 ]; then
+      set -- "$@" -e "$pids"
+    fi
   done 2>/dev/null
 }
 
@@ -71,7 +75,9 @@ kill_cgroup() {
 # kubelet has cgroupsPerQOS turned off.
 kill_with_children() {
   lists=
-  for pid; do lists="$lists $root/proc/$pid/task/*/children"; done
+  for pid; do
+    lists="$lists $root/proc/$pid/task/*/children"
+  done
   # shellcheck disable=SC2046,SC2086 # one argument for each file and process
   kill -9 "$@" $(cat $lists </dev/null)
 }

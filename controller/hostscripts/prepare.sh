@@ -13,50 +13,37 @@ withdraw() {
   rm -rf "$root/run/5spot-join"
 } 2>/dev/null
 
+# new_uploads prints the paths of what k0smotron has uploaded for this attempt, outside of /run.
+new_uploads() {
+  values token
+  values uploaded
+}
+
+# check_restored refuses while a file of the owner waits to be restored.
+check_restored() {
+  if [ -e "$record/unrestored" ]; then
+    file=$(sed 's/^[^ ]* [^ ]* //; q' "$record/unrestored")
+    refuse "$WRITE_FAILED" "$file is not yet restored after the last loan; mount its file system, and make it writable"
+  fi
+}
+
 # reset_left_over removes what an earlier Machine with this name, or an earlier attempt, has installed.
 # k0smotron has already written the new files, and the clean-up would delete them.
 reset_left_over() {
   read_unit
-  if is_lent_elsewhere || { [ "$owner" != "$machine" ] && ! has_record; }; then
+  if is_lent_elsewhere; then
+    return
+  elif [ "$owner" != "$machine" ] && ! has_record; then
     return
   fi
   say "Removing what is still installed for an earlier Machine"
-  new_files=$(values token && values uploaded)
-  printf '%s\n' "$new_files" | copy_files "$root" "$here/kept"
+  new_uploads | copy_files "$root" "$here/kept"
   if ! clean_up; then
-    [ ! -e "$record/unrestored" ] || refuse "$WRITE_FAILED" "$(sed 's/^[^ ]* [^ ]* //; q' "$record/unrestored") is not yet restored after the last loan; mount its file system, and make it writable"
+    check_restored
     refuse "$RESET_FAILED" "k0s is still installed for an earlier Machine, because k0s reset failed or a volume cannot be unmounted"
   fi
-  printf '%s\n' "$new_files" | copy_files "$here/kept" "$root"
+  new_uploads | copy_files "$here/kept" "$root"
   rm -rf "$here/kept"
-}
-
-# write_record copies the scripts to the disk, and records the state of the host. Without the name of
-# the Machine, which it writes last, a record is ignored.
-write_record() {
-  rm -rf "$record"
-  install -d -m 700 "$record" || return 1
-  for script in clean files network units guard protect start join desk; do
-    cp "$here/$script.sh" "$record" || return 1
-  done
-  if [ -n "$(values mac)" ]; then
-    cp "$here/dedicated.sh" "$here/lease.sh" "$record" || return 1
-  fi
-  {
-    grep -E '^(cluster|owner|agent|command|argv|desk|token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download|skip-check) ' "$here/data"
-    printf 'reserved %s\nhostname %s\n' "$(cat "$here/reserved-memory")" "$(uname -n)"
-    k0s_directories | sed 's/^/directory /'
-    if gets_own_network; then
-      echo "network own"
-    fi
-  } >"$record/data"
-  values uploaded | list_uploads "$(values token)" >"$record/uploads"
-  record_network
-  record_files || return 1
-  k0s_files | except "$(taken_by_reset)" | cut -c "$((${#root} + 1))-" | copy_files "$root" "$record/kept" || return 1
-  values uploaded | while IFS= read -r path; do flush "$root$path"; done
-  flush "$record"/*
-  echo "machine $machine" >>"$record/data" && flush "$record/data" "$record"
 }
 
 install_units() {

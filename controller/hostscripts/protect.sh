@@ -9,10 +9,9 @@ here=${0%/*} root=${2-}
 . "$here/files.sh"
 . "$here/network.sh"
 . "$here/units.sh"
+. "$here/nftables.sh"
 machine=$(recorded machine) isolation=$(recorded isolation) mounts=$(recorded mounts) api=$(recorded api)
 networks=$record/private/etc/cni/net.d
-# NFS servers trust the address that a pod gets by SNAT, and the user ID that it claims.
-NFS='ct status snat meta l4proto { 6, 17 } th dport { 111, 2049 }'
 read_unit
 
 # record_first_start notes what the files and commands of the user have set up for the cluster.
@@ -120,88 +119,6 @@ end_kube_router() {
   done
 } 2>/dev/null
 
-# kubelet_port prints the port from the flags, or else from the worker profile, or else the default.
-kubelet_port() {
-  {
-    recorded free-port
-    profile | sed -n 's/^port: \([0-9][0-9]*\)$/\1/p'
-    recorded port
-  } | head -n 1
-}
-
-# name_servers prints the addresses to which CoreDNS forwards. nft would reject all rules for one
-# that is malformed.
-name_servers() {
-  file=$(profile | sed -n 's|^resolvConf: /|/|p')
-  byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])' group='[0-9a-fA-F]{1,4}'
-  groups="($group(:$group){0,5})?"
-  tr -d '\r' <"$root${file:-/etc/resolv.conf}" | awk '$1 == "nameserver" { print $2 }' |
-    grep -xE "$byte(\.$byte){3}|$group(:$group){7}|$groups::$groups"
-} 2>/dev/null
-
-# accept_to [MATCH] prints a rule for each address of its input.
-accept_to() { sed "s/.*:.*/ip6 daddr & ${1:+$1 }accept/; s/^[0-9.][0-9.]*\$/ip daddr & ${1:+$1 }accept/"; }
-
-# firewall prints the rules for connections that pods or the LAN begin. A drop in a table of its own
-# holds, whatever kube-router accepts. The chains run after NAT and IPVS, where a connection with DNAT is
-# one to a Service or to a port of a container, and one without SNAT goes to a pod or Node of the cluster.
-# NodeLocal DNSCache turns off connection tracking for its addresses. A card that is no uplink can be
-# a hotspot, so it still reaches other cards and VPNs, but no containers and VMs.
-firewall() {
-  dns=$(name_servers | accept_to 'meta l4proto { 6, 17 } th dport 53')
-  cat <<RULES
-table inet fivespot
-delete table inet fivespot
-table inet fivespot {
-  chain to_host {
-    type filter hook input priority 200
-    iifname != "kube-bridge" accept
-    ct direction reply accept
-    ct status dnat accept
-    meta l4proto { 1, 58 } accept
-    tcp dport $(kubelet_port) accept
-    ct state untracked meta l4proto { 6, 17 } th dport 53 accept
-    $dns
-    drop
-  }
-  chain through_host {
-    type filter hook forward priority 200
-    ct status confirmed,dnat accept
-    $(uplinks | closed_routes)
-    $({ uplinks && cards; } | sed 's/.*/oifname "&" accept/')
-    meta oiftype != ether accept
-    meta oifkind "tun" accept
-    $(cards | closed_routes)
-  }
-  chain to_networks {
-    type filter hook postrouting priority 200
-    iifname != "kube-bridge" accept
-    ct direction reply accept
-    $dns
-    oifname "kube-bridge" accept
-    $NFS drop
-    $(echo "$api" | accept_to)
-    rt ipsec exists ct status & (snat | dnat) == snat drop
-    $(uplinks | sed 's/.*/oifname "&" accept/')
-    meta oifkind "bridge" drop
-    meta oifkind "veth" drop
-    meta oifkind "ipip" oifname "tun-*" accept
-    ct status dnat accept
-    ct status snat drop
-  }
-}
-RULES
-}
-
-# keep_firewall loads the rules if they have changed or are gone.
-keep_firewall() {
-  rules=$(firewall)
-  if [ "$rules" != "${loaded-}" ] || ! system nft list table inet fivespot >/dev/null 2>&1; then
-    printf '%s\n' "$rules" | system nft -f /dev/stdin || return 1
-    loaded=$rules
-  fi
-}
-
 # free_port closes the socket on which kube-router serves metrics. It works without it. Go listens
 # with Multipath TCP if that is enabled, and the kernel refuses to close such a socket.
 free_port() {
@@ -245,14 +162,20 @@ once() {
   return 0
 }
 
+# monitor_links prints each change of an interface. It starts again when the time limit ends it (124).
+monitor_links() {
+  status=124
+  while [ $status = 124 ]; do
+    system ip -oneline monitor link
+    status=$?
+  done
+}
+
 # quiet_ports turns IPv6 off on the host's end of each pod's interface, which as a port of a bridge
 # needs none. It would get a link-local address after a second or two, and for each new or removed
-# address Chromium aborts its requests. The monitor ends with the time limit of system.
+# address Chromium aborts its requests.
 quiet_ports() {
-  while
-    system ip -oneline monitor link
-    [ $? = 124 ]
-  do :; done | while read -r _ link rest; do
+  monitor_links | while read -r _ link rest; do
     case $rest in *" master kube-bridge "*) write_existing 1 "$root/proc/sys/net/ipv6/conf/${link%%[@:]*}/disable_ipv6" ;; esac
   done
 } 2>/dev/null
@@ -271,14 +194,13 @@ repeat() {
   done
 }
 
-# before_k0s fails without the protection. If k0s has a network namespace, this runs there and closes
-# NFS, except for the kubelet's mounts (iif 0). It removes the cgroups of the pods that ended with k0s,
-# as soon as they are empty, because the kubelet would wait six seconds for each container.
+# before_k0s fails without the protection. If k0s has a network namespace, this runs there. It removes
+# the cgroups of the pods that ended with k0s, as soon as they are empty, because the kubelet would
+# wait six seconds for each container.
 before_k0s() {
   system systemctl --quiet is-active 5spot-protect.service || return
   if has_own_network && [ "$isolation" = Full ]; then
-    system nft "add table inet fivespot; delete table inet fivespot; table inet fivespot { chain to_networks {
-      type filter hook postrouting priority 200; iif != 0 iifname != cluster0 oifname != kube-bridge $NFS drop; }; }" || return
+    close_nfs || return
   fi
   for _ in $(seq 25); do
     each_pod_cgroup remove_cgroup
@@ -290,10 +212,16 @@ before_k0s() {
   return 0
 }
 
+after_k0s() {
+  if read_unit; then
+    kill_pods
+  fi
+}
+
 case $1 in
   once) once ;;
   repeat) repeat ;;
   check) firewall | system nft -c -f /dev/stdin ;;
   before-k0s) before_k0s ;;
-  kill-pods) if read_unit; then kill_pods; fi ;;
+  kill-pods) after_k0s ;;
 esac

@@ -24,7 +24,9 @@ fail() {
   printf '%s\n' "$2" >&2
   clean_up
   rm -rf "$root/run/5spot-join"
-  [ "$1" -lt $NO_DOWNLOAD ] || echo "$1 $(date +%s)" >"$root/run/5spot-join-failed"
+  if [ "$1" -ge $NO_DOWNLOAD ]; then
+    echo "$1 $(date +%s)" >"$root/run/5spot-join-failed"
+  fi
   exit "$1"
 }
 
@@ -35,9 +37,11 @@ is_unreachable() {
   shift
   seconds=$(system "$@" curl --silent --head --location --insecure --connect-timeout 10 --max-time 20 \
     --output /dev/null --write-out '%{time_connect}' --url "$url")
-  case $?:$seconds in
-    28:*[1-9]*) return 1 ;;
-    [567]:* | 28:*) return 0 ;;
+  status=$?
+  case $status:$seconds in
+    [567]:*) return 0 ;;    # the name is unknown, or the connection has failed
+    28:*[1-9]*) return 1 ;; # a timeout after the connection was made
+    28:*) return 0 ;;
   esac
   return 1
 } </dev/null
@@ -53,10 +57,10 @@ check_download() {
   if [ -n "$url" ] && [ ! -x "$root$(recorded program)" ] && is_unreachable "$url"; then
     fail $NO_DOWNLOAD "the download server for k0s does not answer"
   fi
-  [ -z "$url" ] || touch "$root$(recorded program)" 2>/dev/null # the download would use root's umask
+  if [ -n "$url" ]; then
+    touch "$root$(recorded program)" 2>/dev/null # the download would use root's umask
+  fi
 }
-
-has_credential() { [ -s "$data_dir/kubelet.conf" ]; }
 
 check_service() {
   if ! system systemctl show --property=SubState k0sworker | grep -qE '=(auto-restart|failed)'; then
@@ -67,11 +71,22 @@ check_service() {
   fail $K0S_EXITS "k0s exits; see sudo journalctl -u k0sworker"
 }
 
+# note_download completes the line of a k0s that the download has replaced.
+note_download() {
+  file=$(recorded program)
+  if grep -qxF "old unknown $file" "$record/replaced"; then
+    flush "$root$file"
+    printf 'old %s %s\n' "$(checksum "$file")" "$file" >>"$record/replaced"
+  fi
+}
+
 check_k0s() {
   read_unit || return 0
   note_download
-  [ -d "$root/run/systemd/system" ] || ask_owner # otherwise the guard does, before k0s starts
-  server=$({ base64 -d <"$root$(recorded token)" | gunzip | sed -n 's/^ *server: *//p'; } 2>/dev/null)
+  if [ ! -d "$root/run/systemd/system" ]; then # otherwise the guard asks, before k0s starts
+    ask_owner
+  fi
+  server=$(server_in "$(recorded token)")
   for _ in $(seq $((START_LIMIT * 4))); do
     if [ -s "$record/leaving" ]; then
       fail "$(cat "$record/leaving")" "the check before the start of k0s has refused it"

@@ -12,7 +12,8 @@ install_slice() {
   if owner_has_kubernetes || [ -e "$units/$slice" ] || ! stop_slice $slice; then
     slice=5spot.slice
   fi
-  echo "slice $slice" >>"$record/data" && flush "$record/data"
+  echo "slice $slice" >>"$record/data"
+  flush "$record/data"
   tee "$units/$slice" >"$units/$slice.slice" <<UNIT || return 1
 [Unit]
 Description=Cluster to which 5-Spot has lent this machine
@@ -47,9 +48,12 @@ prepare_slice() {
     return
   fi
   if [ -e "$top/cgroup.controllers" ]; then
-    for controller in cpuset hugetlb; do echo +$controller >>"$top/cgroup.subtree_control"; done
+    echo +cpuset >>"$top/cgroup.subtree_control"
+    echo +hugetlb >>"$top/cgroup.subtree_control"
   else
-    for hierarchy in "$top"/*/; do mkdir -p "$hierarchy$slice" "$hierarchy$slice.slice"; done
+    for hierarchy in "$top"/*/; do
+      mkdir -p "$hierarchy$slice" "$hierarchy$slice.slice"
+    done
     top=$top/cpu
   fi
   write_existing 2 "$top/$slice/cpu.shares" "$top/$slice.slice/cpu.shares"
@@ -70,7 +74,11 @@ remove_cgroup() { find "$@" -depth -type d -exec rmdir {} + 2>/dev/null; }
 # stop_slice fails if a slice has processes, because systemd would stop them.
 stop_slice() {
   top=$root/sys/fs/cgroup
-  if [ -e "$top/cgroup.controllers" ]; then set -- "$top/$1"; else set -- "$top"/*/"$1"; fi
+  if [ -e "$top/cgroup.controllers" ]; then
+    set -- "$top/$1"
+  else
+    set -- "$top"/*/"$1"
+  fi
   if [ -n "$(find "$@" -name cgroup.procs -exec cat {} + 2>/dev/null)" ]; then
     return 1
   fi
@@ -190,7 +198,8 @@ TimeoutStopSec=5
 [Install]
 WantedBy=multi-user.target
 UNIT
-  system systemctl --quiet enable 5spot-guard.service && system systemctl restart 5spot-guard.service
+  system systemctl --quiet enable 5spot-guard.service || return 1
+  system systemctl restart 5spot-guard.service
 }
 
 remove_units() {
@@ -207,14 +216,4 @@ remove_units() {
     rm -f "$units/$slice" "$units/$slice.slice"
   done
   rm -f "$drop_ins/10-5spot.conf" "$drop_ins"/10-5spot-*.conf "$units/5spot-protect.service"
-}
-
-# remove_guard is the last step of a clean-up. A guard that runs the clean-up itself ends afterwards.
-remove_guard() {
-  if [ -z "${in_guard-}" ]; then
-    system systemctl stop 5spot-guard.service 2>/dev/null
-  fi
-  rm -rf "$units/multi-user.target.wants/5spot-guard.service" "$units/5spot-guard.service" "$record/data" "$record"
-  system systemctl daemon-reload
-  system systemctl reset-failed k0sworker.service 5spot-guard.service 5spot-protect.service 2>/dev/null || true
 }

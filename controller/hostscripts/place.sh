@@ -1,0 +1,95 @@
+# shellcheck shell=sh disable=SC2154
+# The functions of join.sh that put the user's files in place. They rename a file of the owner, and
+# delete nothing. files.sh undoes their work.
+
+# user_files prints the paths of the user's files. k0smotron has uploaded the first one as file-1.
+user_files() {
+  values file | awk -v directory="$PWD" '{ print (/^\// ? "" : directory "/") $0 }'
+}
+
+# placed_files prints the paths at which place_files puts a file.
+placed_files() {
+  user_files
+  values overwritten
+}
+
+is_regular_file() { [ -f "$1" ] && [ ! -L "$1" ]; }
+
+has_acl() {
+  case $(ls -ld "$1") in ??????????+*) return 0 ;; esac
+  return 1
+}
+
+# narrowed_mode MODE FILE prints a mode without the rights to read and write that a file lacks.
+narrowed_mode() {
+  allowed=0$(stat -c %a "$2")
+  if has_acl "$2"; then # the bits of the group are the mask of the ACL
+    allowed=$((allowed & ~070))
+  fi
+  printf %o $(($1 & (allowed | 0111)))
+}
+
+# place SOURCE PATH CHECKSUM only renames an earlier file or link, which so keeps its owner and attributes.
+# The content and a line "old|new CHECKSUM PATH" in the list "replaced" are on the disk before that.
+place() {
+  target=$root$2 original=$(aside "$root$2") mode=0$(stat -Lc %a "$1") user='' age=new
+  if is_there "$original" || [ -d "$target" ] || [ -c "$target" ]; then
+    return 1
+  elif is_there "$target"; then
+    age=old
+  fi
+  if is_regular_file "$target" && [ "$3" != unknown ]; then # k0s stays root's
+    user=$(stat -c %u:%g "$target")
+    mode=$(narrowed_mode "$mode" "$target")
+  fi
+  list_missing "$2" >>"$record/uploads"
+  printf '%s %s %s\n' $age "$3" "$2" >>"$record/replaced" || return 1
+  flush "$record/uploads" "$record/replaced"
+  if [ ! -d "${target%/*}/" ]; then
+    install -d -m 700 "${target%/*}" || return 1
+  fi
+  open_directories "$2" $((0$mode & 044))
+  install -m "$mode" ${user:+-o "${user%:*}" -g "${user#*:}"} "$1" "$original-new" || return 1
+  flush "$original-new"
+  if [ $age = old ]; then
+    mv "$target" "$original" || return 1
+  fi
+  mv "$original-new" "$target"
+}
+
+# open_directories PATH BITS lets those with these read bits also enter the new directories of a path.
+open_directories() {
+  directory=${1%/*}
+  while grep -qxF "directory $directory" "$record/uploads"; do
+    bits=0$(stat -c %a "$root$directory")
+    chmod "$(printf %o $((bits | $2 | $2 >> 2)))" "$root$directory"
+    directory=${directory%/*}
+  done
+}
+
+# list_missing PATH prints the directories that a new file needs, for remove_uploads.
+list_missing() {
+  directory=${1%/*}
+  while [ ! -d "$root$directory/" ]; do
+    printf 'directory %s\n' "$directory"
+    directory=${directory%/*}
+  done
+}
+
+# place_files leaves the path at which it fails in file. The download overwrites only a copy of the
+# host's own k0s, which the join uses if the download server does not answer.
+place_files() {
+  staged=$root/run/5spot-join/file
+  : >"$record/replaced"
+  for number in $(user_files | awk '{ print NR }'); do
+    file=$(user_files | sed -n "${number}p")
+    place "$staged-$number" "$file" "$(cksum <"$staged-$number" | tr ' ' -)" || return 1
+  done
+  file=$(values overwritten)
+  if [ -f "$root$file" ]; then
+    place "$root$file" "$file" unknown
+  elif [ -n "$file" ] && [ -L "$root$file" ]; then
+    : >"$staged-0"
+    place "$staged-0" "$file" unknown
+  fi
+}
