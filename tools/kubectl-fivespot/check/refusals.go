@@ -26,6 +26,7 @@ const (
 	refusesHostPath    refusal = "new pods with hostPath volumes"
 	refusesVolumes     refusal = "new pods with volumes such as nfs or iscsi"
 	refusesProbeHosts  refusal = "new pods whose probes or lifecycle hooks name a host"
+	refusesImages      refusal = "new pods that pull an image from a loopback address such as localhost"
 	refusesNodePorts   refusal = "new Services with node ports"
 	refusesExternalIPs refusal = "new Services with externalIPs"
 )
@@ -70,6 +71,9 @@ func (a access) ofPod(spec *corev1.PodSpec) (found []refusal) {
 	}
 	if slices.ContainsFunc(slices.Concat(spec.InitContainers, spec.Containers), namesAHost) {
 		found = append(found, refusesProbeHosts)
+	}
+	if slices.ContainsFunc(pulledImages(spec), isOnLoopback) {
+		found = append(found, refusesImages)
 	}
 	switch {
 	case a.hasLevel && slices.ContainsFunc(spec.Volumes, isHostPath):

@@ -170,6 +170,7 @@ func (c cluster) allow(namespace string, t *tenant, r refusal) string {
 		refusesHostPath:   "remove these volumes, which the level also forbids, or see SECURITY.md#pods-are-not-root-on-workstations",
 		refusesVolumes:    "use PersistentVolumeClaims; or, to allow these volumes and node ports, " + exempt,
 		refusesProbeHosts: "remove the field host, so that the kubelet connects to the pod",
+		refusesImages:     "use another registry, or the pull policy Never; or, to allow these images, node ports and volumes such as nfs, " + exempt,
 		refusesNodePorts:  "use the type ClusterIP; or, to allow node ports and volumes such as nfs, " + exempt,
 	}[r]
 }
