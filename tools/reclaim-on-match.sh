@@ -262,7 +262,9 @@ check_match_argv_substrings() {
   check_list_syntax
   [[ $entry != *[*]* && $entry != ^* && $entry != [~]/* ]] ||
     doubt='is matched literally, without expanding *, ^ and ~; give only the fixed part'
-  [[ $entry != *[,\;]' '* ]] || doubt='is treated as one string, not a list; write each program as a separate entry'
+  if [[ $entry == *[,\;]' '* || ${entry%%=*} == *[,\;]/* ]]; then
+    doubt='is treated as one string, not a list; write each program as a separate entry'
+  fi
   [[ $bare == "$entry" ]] || doubt='is matched including its surrounding quotes or spaces; remove them unless the arguments contain them'
 }
 

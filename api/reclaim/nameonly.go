@@ -1,7 +1,6 @@
 package reclaim
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -30,16 +29,6 @@ func checkName(name string) string {
 	}
 	return checkCommand(name)
 }
-
-// foreignSyntax matches the ways in which other tools ask for an exact or a negated match.
-var foreignSyntax = regexp.MustCompile(`(?i)^[=!^]|\$$|^comm[= ]|^(cmd|command|exact|exe|name|proc|process):`)
-
-// Warnings about syntax that an entry does not have.
-const (
-	doubtForeign   = "is taken literally, because entries have no operators or patterns; to match the command name only, write comm:NAME"
-	doubtArguments = "is compared with the name of a program, without arguments; remove comm: to search the command line"
-	doubtPrefix    = "comm: only works in spec.killIfCommands; in this file, put the name alone into " + keyCommands
-)
 
 // Entries returns the entries of both lists, in the form in which the reason of a request names
 // them.

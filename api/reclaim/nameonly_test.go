@@ -40,8 +40,8 @@ func TestDoubt_NamesTheCommForm(t *testing.T) {
 		require.Contains(t, Doubt(entry), "comm:NAME", entry)
 	}
 	require.Contains(t, Doubt("comm:java -jar app.jar"), "remove comm:")
-	require.Contains(t, Doubt("comm:idea,code"), "not a list")
-	require.Contains(t, Doubt("comm:studio*"), "not as a pattern")
+	require.Contains(t, Doubt("comm:idea,code"), "is a list")
+	require.Contains(t, Doubt("comm:studio*"), "is a pattern")
 	for _, entry := range []string{"--type=renderer", "SteamLaunch AppId=", "sshd: kim", `C:\Games`} {
 		require.Empty(t, Doubt(entry))
 	}

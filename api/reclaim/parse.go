@@ -197,9 +197,9 @@ func (l *loader) addEntry(key, entry string, at *unstable.Node) {
 		return
 	}
 	l.config.add(key, entry)
-	doubt := doubtSubstring(entry)
+	doubt := doubtSubstring(entry, nameInFile)
 	if key == keyCommands {
-		doubt = doubtCommand(entry)
+		doubt = doubtCommand(entry, nameInFile)
 	}
 	if doubt == doubtCommandLine && bytes.Count(l.parser.Data(), l.parser.Raw(at.Raw)) > 1 {
 		doubt = "" // the other list has it too, as ConfigFor writes it
