@@ -1,7 +1,8 @@
 #!/bin/sh
 # Ends the pods on a signal of the agent, and cleans a lent host that k0smotron does not clean, as
 # after a power cut or a change of its address. Until an agent has armed, it also watches for the owner.
-# Usage: guard.sh watch|stand-in|before-k0s [ROOT]. ROOT replaces / in tests.
+# Usage: guard.sh watch|stand-in|before-k0s [ROOT], or guard.sh request ROOT REASON. ROOT replaces / in
+# tests, and is otherwise empty.
 # shellcheck source-path=SCRIPTDIR disable=SC2030,SC2031
 here=${0%/*} root=${2-} in_guard=true
 . "$here/clean.sh"
@@ -14,7 +15,7 @@ machine=$(recorded machine) has_owner=$(recorded owner) cleaned_by=$(recorded cl
 
 # Seconds between two checks, before and after the Node has registered.
 JOIN_INTERVAL=2 INTERVAL=10
-# Seconds for which the clean-up is left to k0smotron, and in which the agent can store its request.
+# Seconds for which the clean-up is left to k0smotron, and in which a request can be stored.
 GONE_DELAY=20
 # Seconds until a kubelet with a credential must have registered, and until k0s must be installed.
 # The latter is the hour that the controller gives a join. No pod runs during it.
@@ -105,7 +106,8 @@ decide() {
   if ! owner_is_unheard; then
     unheard=0
   elif [ $unheard -gt "$patience" ]; then
-    leave "a listed program runs, and the agent cannot report it"
+    give_back "a listed program runs, and the agent cannot report it: $reason" "$reason"
+    leave "its loan has ended"
   fi
 }
 
@@ -161,6 +163,8 @@ if [ "$1" = watch ]; then
   watch
 elif [ "$1" = stand-in ]; then
   stand_in
+elif [ "$1" = request ]; then
+  request_reclaim "$3"
 else
   before_k0s
 fi

@@ -23,12 +23,18 @@ const (
 	cutOff    = `{"kind":"Node","apiVersion":"v1","metadata":{"name":"ws-1","uid":"`
 )
 
-// guard runs the guard without pauses until it ends or has received all answers.
-func (h *host) guard(t *testing.T, mode string, answers ...string) (status int) {
+// answer lets the API server give the next answer after each pause. The pause after the last one fails.
+func (h *host) answer(t *testing.T, answers ...string) {
 	t.Helper()
 	h.write(t, "answers", strings.Join(answers, "\n")+"\n")
 	h.program(t, "curl", `read -r answer <answers; printf "%s\n" "$answer"`)
 	h.program(t, "sleep", "sed -i 1d answers && [ -s answers ]")
+}
+
+// guard runs the guard without pauses until it ends or has received all answers.
+func (h *host) guard(t *testing.T, mode string, answers ...string) (status int) {
+	t.Helper()
+	h.answer(t, answers...)
 	status, output := h.sh(t, h.root+"/var/lib/5spot-host/guard.sh", mode, h.root)
 	t.Log(output)
 	return status

@@ -87,8 +87,7 @@ func TestStandIn_EndsPodsAndRequestsReclaim(t *testing.T) {
 			h.guard(t, "stand-in", notFound, notFound, present, present, present)
 			require.Equal(t, "1\n", h.read(t, podsKill))
 			require.True(t, h.has(leavingPath))
-			request := "annotate --overwrite node ws-1 " + reclaim.AnnotationRequested + "=true " +
-				reclaim.AnnotationReason + "=" + reasons[status] + " " + reclaim.AnnotationRequestedAt + "="
+			request := requestFor(reasons[status])
 			require.Equal(t, 2, strings.Count(h.read(t, "calls"), request), "the request is repeated until it is stored")
 		}
 	})
