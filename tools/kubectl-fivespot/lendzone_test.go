@@ -50,3 +50,13 @@ func TestLend_PrintsTheZoneOfANewMachineAndHowATrialGetsHours(t *testing.T) {
 		require.Regexp(t, tt.says, out)
 	}
 }
+
+func TestLend_InUTCNeedsNoZoneForAnExistingMachineBesideANewOne(t *testing.T) {
+	api := withModel(t)
+	t.Setenv("TZ", "UTC")
+	hosts := file(t, "name,address,timezone\nws-1,ws-1.test:2222,\nws-2,ws-2.test,Asia/Tokyo\n")
+	out, err := run(t, api, strings.Fields("lend --programs=comm:idea --cluster-name=child --k0s-version=1.34.1 --ssh-secret=ws-1-ssh --from="+hosts)...)
+	require.NoError(t, err)
+	require.Regexp(t, `ws-2 +created`, out)
+	require.Equal(t, "Europe/Zurich", stored(t, api, "ws-1").Spec.Schedule.Timezone)
+}
