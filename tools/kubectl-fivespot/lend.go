@@ -36,7 +36,7 @@ func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error 
 		if wanted, err = p.create(cmd.Context(), o, wanted, until); len(wanted) == 0 {
 			return err
 		}
-		printNotes(cmd, p.clusterNotes(cmd, wanted), o.keptNotes(wanted))
+		printNotes(cmd, p.clusterNotes(cmd, wanted), o.keptNotes(wanted), o.differenceNotes(cmd, wanted))
 	} else if err := o.checkNew(wanted); err != nil {
 		return err
 	}

@@ -6,17 +6,14 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/ssh"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -103,12 +100,8 @@ func TestLend_CopiesModelWithoutItsState(t *testing.T) {
 func TestLend_NotesFlagsThatAnExistingMachineIgnores(t *testing.T) {
 	api := withModel(t)
 	for flags, noted := range map[string]bool{"--for=2h": false, "--for=2h --like=ws-1 --address=ws-1.test --programs=java": true} {
-		var stderr strings.Builder
-		command := (&plugin{out: io.Discard, now: time.Now, connect: func(clientcmd.ClientConfig) (client.Client, error) { return api, nil }}).command()
-		command.SetErr(&stderr)
-		command.SetArgs(strings.Fields("--kubeconfig=/dev/null -n=team-a lend ws-1 " + flags))
-		require.NoError(t, command.ExecuteContext(t.Context()))
-		require.Equal(t, noted, strings.Contains(stderr.String(), "only --for applies to ws-1"), stderr.String())
+		notes := lendNotes(t, api, "ws-1 "+flags)
+		require.Equal(t, noted, strings.Contains(notes, "only --for applies to ws-1"), notes)
 	}
 }
 

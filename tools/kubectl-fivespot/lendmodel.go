@@ -23,15 +23,7 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 	if err != nil {
 		return model, err
 	}
-	if err := o.setNetworking(model); err != nil {
-		return model, err
-	}
-	err = model.Set(map[string]any{
-		"clusterName":                strings.ToLower(inventory.Clean(o.cluster)),
-		"bootstrapSpec.spec.version": lend.K0sVersion(inventory.Clean(o.k0sVersion)),
-		"killIfCommands":             o.entries(),
-	})
-	if err != nil || o.like != "" {
+	if err := o.setFields(model); err != nil || o.like != "" {
 		return model, err
 	}
 	if o.duration != "" {
@@ -48,6 +40,18 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 		return model, err
 	}
 	return model, model.Discover(ctx, m, m.namespace)
+}
+
+// setFields applies the flags that each stand for one field.
+func (o *lendOptions) setFields(model lend.Model) error {
+	if err := o.setNetworking(model); err != nil {
+		return err
+	}
+	return model.Set(map[string]any{
+		"clusterName":                strings.ToLower(inventory.Clean(o.cluster)),
+		"bootstrapSpec.spec.version": lend.K0sVersion(inventory.Clean(o.k0sVersion)),
+		"killIfCommands":             o.entries(),
+	})
 }
 
 // checkNew returns an error if a new machine would have no list of programs, no time zone or no hours.

@@ -157,7 +157,7 @@ func (o *lendOptions) versionNotes() []string {
 	return []string{fmt.Sprintf("Warning: --k0s-version %.40q cannot be downloaded; give a release of k0s, for example v1.36.3+k0s.2.", o.k0sVersion)}
 }
 
-// keptNotes points out that --for has opened machines to which the other flags did not apply.
+// keptNotes points out that --for has opened machines to which the template did not apply.
 func (o *lendOptions) keptNotes(machines []*lend.Machine) []string {
 	var names []string
 	for _, m := range machines {
@@ -165,7 +165,7 @@ func (o *lendOptions) keptNotes(machines []*lend.Machine) []string {
 			names = append(names, m.GetName())
 		}
 	}
-	if names == nil || o.duration == "" || o.onlyOpens() {
+	if names == nil || o.duration == "" || o.like == "" {
 		return nil
 	}
 	return []string{"Note: only --for applies to " + some(names) + ", because existing machines keep their spec; change it with kubectl -n " +

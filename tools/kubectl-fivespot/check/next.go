@@ -38,12 +38,13 @@ func (r Report) WithFlags(flags []Flag) Report {
 	commands := regexp.MustCompile(`(` + forChild + `)?\b(kubectl fivespot [a-z]+|kubectl |clusterctl (describe )?[a-z]+)`)
 	r.Findings = slices.Clone(r.Findings)
 	for i, f := range r.Findings {
-		r.Findings[i].Next = commands.ReplaceAllStringFunc(f.Next, func(command string) string { return withFlags(command, flags) })
+		r.Findings[i].Next = commands.ReplaceAllStringFunc(f.Next, func(command string) string { return WithFlags(command, flags) })
 	}
 	return r
 }
 
-func withFlags(command string, flags []Flag) string {
+// WithFlags adds flags to the start of a command, such as "kubectl ", unless it is for a child cluster.
+func WithFlags(command string, flags []Flag) string {
 	if strings.HasPrefix(command, forChild) {
 		return command
 	}
@@ -55,14 +56,14 @@ func withFlags(command string, flags []Flag) string {
 			name = map[string]string{"kubeconfig": "kubeconfig", "context": "kubeconfig-context"}[name]
 		}
 		if name != "" {
-			words = append(words, "--"+name+"="+quoted(flag.Value))
+			words = append(words, "--"+name+"="+Quoted(flag.Value))
 		}
 	}
 	return strings.Join(words, " ") + command[len(program):]
 }
 
-// quoted returns a text as one word of a POSIX shell.
-func quoted(text string) string {
+// Quoted returns a text as one word of a POSIX shell.
+func Quoted(text string) string {
 	if plain, _ := regexp.MatchString(`^[\w@%+=:,./-]+$`, text); plain {
 		return text
 	}

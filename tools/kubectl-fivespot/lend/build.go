@@ -21,6 +21,8 @@ const (
 	openUntil = "schedule.openUntil"
 	address   = "infrastructureSpec.spec.address"
 	port      = "infrastructureSpec.spec.port"
+	sshUser   = "infrastructureSpec.spec.user"
+	fileList  = "bootstrapSpec.spec.files"
 	keySecret = "infrastructureSpec.spec.sshKeyRef.name"
 )
 
@@ -33,7 +35,8 @@ type Machine struct {
 	Exists bool
 	// HasDefaultZone is true if neither the model nor the host has named the time zone.
 	HasDefaultZone bool
-	origin         string
+	// host has what the flags or the inventory say about this machine, without defaults.
+	host inventory.Host
 }
 
 // Objects returns the objects in the order in which they are created.
@@ -81,7 +84,7 @@ func (m Model) Build(hosts []inventory.Host, namespace, localZone string, until 
 // build copies no labels and annotations. GitOps tools delete unknown objects that have theirs, and
 // the annotation with the SSH host key belongs to one host.
 func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namespace, localZone string, until time.Time) (*Machine, error) {
-	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, origin: host.Origin}
+	machine := &Machine{Model: Model{newObject(m.GetAPIVersion(), kind, namespace, host.Name)}, host: host}
 	machine.Object["spec"] = m.DeepCopy().Object["spec"]
 	machine.remove(openUntil, "wakeOnLAN", "infrastructureSpec.spec.providerID")
 	if len(host.Labels) > 0 {
@@ -100,20 +103,24 @@ func (m Model) build(host inventory.Host, readKey func() ([]byte, error), namesp
 	if host.Timezone == "" && m.NeedsZone() {
 		host.Timezone, machine.HasDefaultZone = m.DefaultZone(localZone), true
 	}
-	fields := map[string]any{
-		address: host.Address, port: int64(host.Port), keySecret: host.KeySecret,
-		"infrastructureSpec.spec.user": host.User, "schedule.timezone": host.Timezone,
+	fields := hostFields(host)
+	fields[address], fields[port] = host.Address, int64(host.Port)
+	if !until.IsZero() {
+		fields[openUntil] = until.UTC().Format(time.RFC3339)
 	}
+	return machine, errors.Join(m.checkLogin(host), machine.Set(fields))
+}
+
+// hostFields returns the fields below spec that a host sets, except its address and port.
+func hostFields(host inventory.Host) map[string]any {
+	fields := map[string]any{keySecret: host.KeySecret, sshUser: host.User, "schedule.timezone": host.Timezone}
 	if host.User != "" && host.User != "root" {
 		fields["infrastructureSpec.spec.useSudo"] = true
 	}
 	if wake := host.Wake; wake != nil {
 		fields["wakeOnLAN.macAddress"], fields["wakeOnLAN.address"], fields["wakeOnLAN.port"] = wake.MACAddress, wake.Address, int64(wake.Port)
 	}
-	if !until.IsZero() {
-		fields[openUntil] = until.UTC().Format(time.RFC3339)
-	}
-	return machine, errors.Join(m.checkLogin(host), machine.Set(fields))
+	return fields
 }
 
 // checkLogin returns why k0smotron cannot log in. With a provisionJob it needs no key, but writes

@@ -55,7 +55,7 @@ func Validate(ctx context.Context, c client.Client, namespace string, machines [
 			err = m.Create(ctx, client.NewDryRunClient(c))
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s%w", m.origin, err))
+			errs = append(errs, fmt.Errorf("%s%w", m.host.Origin, err))
 		}
 	}
 	return errors.Join(errs...)

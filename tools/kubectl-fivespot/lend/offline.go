@@ -138,16 +138,20 @@ func (m Model) useMirror(typed string) error {
 		m.setFile(mirrorHosts+"/_default/hosts.toml", hosts))
 }
 
-// setFile adds or replaces a file of the K0sWorkerConfig.
+// setFile adds a file to the K0sWorkerConfig, or replaces it in its place.
 func (m Model) setFile(name, content string) error {
-	const field = "bootstrapSpec.spec.files"
-	files, _, err := unstructured.NestedSlice(m.Object, inSpec(field)...)
+	files, _, err := unstructured.NestedSlice(m.Object, inSpec(fileList)...)
 	if err != nil {
-		return fmt.Errorf("spec.%s of %s must be a list", field, m.GetName())
+		return fmt.Errorf("spec.%s of %s must be a list", fileList, m.GetName())
 	}
-	files = slices.DeleteFunc(files, func(file any) bool {
+	hasName := func(file any) bool {
 		fields, _ := file.(map[string]any)
 		return fields["path"] == name
-	})
-	return m.Set(map[string]any{field: append(files, map[string]any{"path": name, "permissions": "0644", "content": content})})
+	}
+	place := slices.IndexFunc(files, hasName)
+	if place < 0 {
+		place = len(files)
+	}
+	files = slices.DeleteFunc(files, hasName)
+	return m.Set(map[string]any{fileList: slices.Insert(files, place, any(map[string]any{"path": name, "permissions": "0644", "content": content}))})
 }
