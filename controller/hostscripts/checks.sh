@@ -4,18 +4,13 @@
 # skips CHECK reports whether the controller has found that a check does not apply to the cluster.
 skips() { values skip-check | grep -qxF "$1"; }
 
-# zfs_cache prints the KiB that ZFS gives back on demand, which the kernel does not count as available.
-zfs_cache() {
-  awk '{ bytes[$1] = $3 } END { spare = bytes["size"] - bytes["c_min"]; printf "%d\n", (spare > 0) ? spare / 1024 : 0 }' \
-    "$root/proc/spl/kstat/zfs/arcstats" 2>/dev/null
-}
-
 # reserved_memory prints the memory that pods cannot use. The default covers what is in use, plus a
 # sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
 # not start at all. The status is 3 if the memory in use is the cause. Huge pages count twice: they
 # are in use, and the kubelet subtracts them from what remains.
 reserved_memory() {
-  awk -v wanted="$(values reserve)" -v cache="$(zfs_cache)" '$1 == "MemTotal:" { total = $2 }
+  read_zfs_cache
+  awk -v wanted="$(values reserve)" -v cache="$zfs_cache" '$1 == "MemTotal:" { total = $2 }
     $1 == "Hugetlb:" { huge = $2 }
     $1 == "MemAvailable:" { used = total - $2 - cache + total / 16 }
     END {

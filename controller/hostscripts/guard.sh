@@ -1,6 +1,7 @@
 #!/bin/sh
 # Ends the pods on a signal of the agent, and cleans a lent host that k0smotron does not clean, as
 # after a power cut or a change of its address. Until an agent has armed, it also watches for the owner.
+# With idle priority, it ends the loan when the owner needs the memory of the pods.
 # Usage: guard.sh watch|stand-in|before-k0s [ROOT], or guard.sh request ROOT REASON. ROOT replaces / in
 # tests, and is otherwise empty.
 # shellcheck source-path=SCRIPTDIR disable=SC2030,SC2031
@@ -11,6 +12,7 @@ here=${0%/*} root=${2-} in_guard=true
 . "$here/node.sh"
 . "$here/profile.sh"
 . "$here/reclaim.sh"
+. "$here/memory.sh"
 machine=$(recorded machine) has_owner=$(recorded owner) cleaned_by=$(recorded clean-up)
 
 # Seconds between two checks, before and after the Node has registered.
@@ -51,6 +53,10 @@ start_listening() {
   listen node-deleted on_deleted
   if [ -n "$(recorded agent)" ]; then
     sh "$0" stand-in "$root" &
+    listeners="$listeners $!"
+  fi
+  if can_watch_memory; then
+    watch_memory &
     listeners="$listeners $!"
   fi
 }

@@ -86,6 +86,7 @@ fi
 . "$here/isolation.sh"
 . "$here/firewall.sh"
 . "$here/podnetwork.sh"
+. "$here/memory.sh"
 . "$here/checks.sh"
 . "$here/record.sh"
 . "$here/place.sh"

@@ -34,7 +34,7 @@ list_directories() {
 }
 
 copy_scripts() {
-  for script in clean files network units guard node profile reclaim protect nftables start join programs desk; do
+  for script in clean files network units guard node profile reclaim memory protect nftables start join programs desk; do
     cp "$here/$script.sh" "$record" || return 1
   done
   if [ -n "$(values mac)" ]; then
