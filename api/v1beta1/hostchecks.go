@@ -6,6 +6,10 @@ const (
 	// and hostIsolation Full needs one of them.
 	// The annotation is ignored if the controller finds kube-router's DaemonSet in the child cluster.
 	KubeRouterAnnotation = "5spot.finos.org/kube-router"
+	// NetworkAddOnAnnotation with the value "true" on a DaemonSet of a child cluster states that it only
+	// chains itself behind kube-router, although it can write to /etc/cni/net.d. It has no effect on a
+	// known network plugin.
+	NetworkAddOnAnnotation = "5spot.finos.org/network-add-on"
 	// FirewallSavedAnnotation with the value "never" on a ScheduledMachine states that the firewall rules
 	// of its host are not saved during a loan. The host then joins even if its iptables would list them
 	// without their ports. Any other value has no effect.

@@ -9,6 +9,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 // Plugin is the name of a network plugin. It never has text from a child cluster.
@@ -21,13 +23,14 @@ const (
 )
 
 // addOns write CNI configuration, but leave the first interface of a pod to kube-router.
-var addOns = regexp.MustCompile(`kube-router|multus|whereabouts|nv-ipam|sriov|spiderpool|istio|linkerd|kuma|kmesh|consul`)
+var addOns = regexp.MustCompile(`kube-router|multus|whereabouts|nv-ipam|sriov|spiderpool|istio|linkerd|kuma|kmesh|consul|merbridge|meshnet`)
 
 // registry matches the host in an image reference, which says nothing about the program.
 var registry = regexp.MustCompile(`^[^/]*[.:][^/]*/`)
 
 // OtherPlugin returns the network plugin other than kube-router that a DaemonSet runs, or "". The container
-// runtime uses the first file in /etc/cni/net.d, so an unknown program that can write there counts too.
+// runtime uses the first file in /etc/cni/net.d, so an unknown program that can write there counts too,
+// unless NetworkAddOnAnnotation declares it an add-on.
 func OtherPlugin(daemonSet *appsv1.DaemonSet) Plugin {
 	pod := &daemonSet.Spec.Template.Spec
 	containers := slices.Concat(pod.InitContainers, pod.Containers)
@@ -38,7 +41,8 @@ func OtherPlugin(daemonSet *appsv1.DaemonSet) Plugin {
 		}
 		names += " " + container.Name + " " + registry.ReplaceAllString(container.Image, "")
 	}
-	if writesNetworks(pod.Volumes, containers) && !addOns.MatchString(names) {
+	isAddOn := addOns.MatchString(names) || daemonSet.Annotations[v1beta1.NetworkAddOnAnnotation] == "true"
+	if writesNetworks(pod.Volumes, containers) && !isAddOn {
 		return PluginUnknown
 	}
 	return ""

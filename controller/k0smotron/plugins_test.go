@@ -37,6 +37,8 @@ func TestOtherPlugin_TellsPluginsFromAddOns(t *testing.T) {
 		writing("name: install-cni, image: istio/install-cni"):               "",
 		writing("name: install-cni, image: linkerd/cni-plugin"):              "",
 		writing("image: 'mirror.test:5000/kmesh-net/kmesh:v1.1.0'"):          "",
+		writing("image: merbridge/merbridge"):                                "",
+		writing("image: networkop/meshnet"):                                  "",
 		writing("name: nv-ipam-node"):                                        "",
 		mounting("/etc/cni/net.d", "image: example/audit", "readOnly: true"): "",
 		mounting("/opt/cni/bin", "image: example/cni-plugins", ""):           "",

@@ -12,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
@@ -33,10 +35,9 @@ func SystemNamespaces() []string {
 // PodNetwork is what the DaemonSets of a child cluster show about the network of its pods.
 type PodNetwork struct {
 	Router k0smotron.Router
-	// Plugin is a network plugin other than kube-router, or "". DaemonSet is its namespace and name,
-	// which is text from the child cluster.
+	// Plugin is a network plugin other than kube-router, or "". DaemonSet is the one that runs it.
 	Plugin    k0smotron.Plugin
-	DaemonSet string
+	DaemonSet types.NamespacedName
 	// NoEgress is true if kube-router may not masquerade the traffic of pods.
 	NoEgress bool
 }
@@ -99,10 +100,18 @@ func networkOf(namespace string, daemonSets []appsv1.DaemonSet) PodNetwork {
 		daemonSet := &daemonSets[i]
 		network.NoEgress = network.NoEgress || k0smotron.LacksPodEgress(daemonSet)
 		if plugin := k0smotron.OtherPlugin(daemonSet); plugin != "" && network.Plugin == "" {
-			network.Plugin, network.DaemonSet = plugin, namespace+"/"+daemonSet.Name
+			network.Plugin, network.DaemonSet = plugin, types.NamespacedName{Namespace: printable(namespace), Name: printable(daemonSet.Name)}
 		}
 	}
 	return network
+}
+
+// printable returns a name from a child cluster in a form that is safe in a message and in a command.
+func printable(name string) string {
+	if len(validation.IsDNS1123Subdomain(name)) > 0 {
+		return "UNKNOWN"
+	}
+	return name
 }
 
 // merge keeps the first Router and the first Plugin, so kube-system takes precedence.

@@ -5,6 +5,7 @@ package protection
 import (
 	"cmp"
 	"errors"
+	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -18,8 +19,8 @@ type Gap struct {
 	// Reason is that of the condition Ready. It is empty if a read has failed and may succeed later,
 	// which needs no person.
 	Reason string
-	// Cause is what is missing, and Remedy what an operator can do. They have no text from the child
-	// cluster.
+	// Cause is what is missing, and Remedy what an operator can do. The only text from the child
+	// cluster in them is the validated name of a DaemonSet.
 	Cause, Remedy string
 }
 
@@ -108,12 +109,16 @@ func Network(sm *v1beta1.ScheduledMachine, network PodNetwork, err error) *Gap {
 
 // gap returns the gap that the DaemonSets prove, or nil.
 func (n PodNetwork) gap() *Gap {
-	const only = " as the child cluster's only network plugin, but the cluster has "
+	otherPlugin := fmt.Sprintf(" as the child cluster's only network plugin, but the cluster has %s (%s)", n.Plugin, n.DaemonSet)
 	switch {
 	case n.Plugin == k0smotron.PluginCilium:
-		return needsRouter(only+string(n.Plugin), ciliumWayOut)
+		return needsRouter(otherPlugin, ciliumWayOut)
+	case n.Plugin == k0smotron.PluginUnknown:
+		return needsRouter(otherPlugin, fmt.Sprintf("if that DaemonSet only chains itself behind kube-router, "+
+			"run `kubectl -n %s annotate --overwrite daemonset %s %s=true --kubeconfig CHILD`; otherwise %s",
+			n.DaemonSet.Namespace, n.DaemonSet.Name, v1beta1.NetworkAddOnAnnotation, waysOut))
 	case n.Plugin != "":
-		return needsRouter(only+string(n.Plugin), waysOut)
+		return needsRouter(otherPlugin, waysOut)
 	case n.Router == k0smotron.RouterBesidePlugin:
 		return needsRouter(" as the child cluster's network plugin", waysOut)
 	case n.NoEgress:

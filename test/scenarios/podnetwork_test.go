@@ -2,10 +2,12 @@ package scenarios
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -36,7 +38,7 @@ func TestPodNetwork_TheAnnotationOverridesNoFinding(t *testing.T) {
 	}
 	hostAccess := map[string]string{protection.HostAccessLabel: "allowed"}
 	each(t, map[string]finding{
-		"Cilium in kube-system":             {nil, "cilium-agent", "", "has Cilium. To lend the machine, set spec.hostIsolation to Mounts"},
+		"Cilium in kube-system":             {nil, "cilium-agent", "", "has Cilium (kube-system/network). To lend the machine, set spec.hostIsolation to Mounts"},
 		"Calico with host access":           {hostAccess, "calico-node", "", "has Calico"},
 		"Flannel in a privileged namespace": {map[string]string{reclaim.PodSecurityLabel: "privileged"}, "kube-flannel", "", "has Flannel"},
 		"no pod egress":                     {nil, "kube-router", "--enable-pod-egress=false", "--enable-pod-egress"},
@@ -48,6 +50,59 @@ func TestPodNetwork_TheAnnotationOverridesNoFinding(t *testing.T) {
 		d.awaitKeptOut(v1beta1.ReasonNoIsolation, f.text)
 		remove()
 		d.AwaitLent(time.Minute)
+	})
+}
+
+func TestPodNetwork_KubeRouterOutsideKubeSystemHasToBeDeclared(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.without(sim.KubeRouter())
+		d.runDaemonSet(map[string]string{protection.HostAccessLabel: "allowed"}, "kube-router")
+		d.add("").awaitKeptOut(v1beta1.ReasonNoIsolation, "if kube-router runs outside kube-system")
+		d.annotate(d.SM(), v1beta1.KubeRouterAnnotation, `"ipv4"`)
+		d.AwaitLent(time.Minute)
+	})
+}
+
+// runNetworkWriter adds a DaemonSet to kube-system that can write to /etc/cni/net.d.
+func (d hostFixture) runNetworkWriter(name, image string) *appsv1.DaemonSet {
+	daemonSet := sim.KubeRouter()
+	daemonSet.Name, daemonSet.Spec.Template.Spec = name, corev1.PodSpec{
+		Containers: []corev1.Container{{Image: image, VolumeMounts: []corev1.VolumeMount{{Name: "cni"}}}},
+		Volumes:    []corev1.Volume{{Name: "cni", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/etc/cni/net.d"}}}},
+	}
+	require.NoError(d.t, d.w.Child.Create(d.t.Context(), daemonSet))
+	return daemonSet
+}
+
+func (d hostFixture) declareAddOn(daemonSet *appsv1.DaemonSet, value string) {
+	d.patch(d.w.Child, daemonSet, fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, v1beta1.NetworkAddOnAnnotation, value))
+}
+
+func TestPodNetwork_AnUnknownAddOnIsNamedAndCanBeDeclared(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		first, second := d.runNetworkWriter("mirror", "example/mirror"), d.runNetworkWriter("shaper", "example/shaper")
+		d.declareAddOn(first, "false")
+		d.add("").awaitKeptOut(v1beta1.ReasonNoIsolation,
+			"kubectl -n kube-system annotate --overwrite daemonset mirror 5spot.finos.org/network-add-on=true --kubeconfig CHILD")
+		d.declareAddOn(first, "true")
+		d.awaitKeptOut(v1beta1.ReasonNoIsolation, "(kube-system/shaper)")
+		d.declareAddOn(second, "true")
+		d.AwaitLent(time.Minute)
+	})
+}
+
+func TestPodNetwork_AKnownPluginIsNoAddOn(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.declareAddOn(d.runNetworkWriter("network", "flannel/flannel"), "true")
+		d.add("").awaitKeptOut(v1beta1.ReasonNoIsolation, "has Flannel (kube-system/network)")
+	})
+}
+
+func TestPodNetwork_AnInvalidNameIsNotShown(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.runNetworkWriter("a; echo b", "example/shaper")
+		d.add("").awaitKeptOut(v1beta1.ReasonNoIsolation, "(kube-system/UNKNOWN)")
+		require.NotContains(t, d.SM().Status.Message, "echo")
 	})
 }
 

@@ -3,7 +3,6 @@ package check
 import (
 	"context"
 	"slices"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -41,9 +40,6 @@ func (c *Checker) podNetwork(ctx context.Context, child cluster, machines []*mac
 		case gap.Reason == "":
 			return child.unchecked("DaemonSets", err)
 		default:
-			if namespace, name, named := strings.Cut(network.DaemonSet, "/"); named {
-				gap.Cause += " (" + word(namespace) + "/" + word(name) + ")"
-			}
 			found = append(found, about(keepsOut(gap), c.name(sm.Namespace, sm.Name))...)
 		}
 	}
