@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/sim"
 )
 
@@ -14,5 +15,10 @@ func TestNoAgent_GuardHearsOwnerAfterAgentIsRemoved(t *testing.T) {
 		d.w.Always("the pods run", time.Minute, func() bool { return d.Containers() > 0 })
 		d.Start(sim.Program)
 		d.w.Await("the pods have ended", 21*time.Second, func() bool { return d.Containers() == 0 })
+		d.w.Await("the Node is gone", time.Second, d.nodeGone)
+		d.awaitOut(v1beta1.PhaseDisabled)
+		d.awaitCondition("Reclaimed=True/EmergencyReclaim", sim.Program+" was started on the host")
+		d.Close(sim.Program)
+		d.w.Always("it is held out", time.Hour, func() bool { return d.Machine() == nil })
 	})
 }

@@ -26,7 +26,12 @@ const (
 	guardRejections, guardDistrusts = 31, 361
 	// guardKillTime is from a signal until the pods are dead, guardStoreTime from then to the clean-up.
 	guardKillTime, guardStoreTime = 150 * time.Millisecond, 25 * time.Second
+	// guardRequestLimit is how long the guard tries to store its own request.
+	guardRequestLimit, guardRequestInterval = 20 * time.Second, 2 * time.Second
 )
+
+// MemoryReason is the reason of the guard's request when the owner needs more than the reserve.
+const MemoryReason = "memory: the owner needs more than spec.memoryReserve"
 
 // guard is 5spot-guard.service: it cleans the host when the kubelet's Node is gone or replaced,
 // when its credential stays rejected, and after a signal of the agent.
@@ -74,17 +79,28 @@ func (h *Host) lockedOut() bool {
 // guardAnswered reports whether the host has a guard, and the API server answers it.
 func (h *Host) guardAnswered() bool { return h.online() && h.k0s.guard != nil && !h.w.faults.childAway }
 
-// stranded reports whether the guard finds a listed program that the agent cannot report, because
-// it is not installed, does not run, or its credential is rejected.
-func (h *Host) stranded() bool {
+func (h *Host) stranded() bool { return h.unreportedProgram() != "" }
+
+// unreportedProgram returns a listed program that the guard finds and the agent cannot report, because
+// it is not installed, does not run, or its credential is rejected. It returns "" if there is none.
+func (h *Host) unreportedProgram() string {
 	if !h.On() || h.k0s == nil || h.k0s.guard == nil {
-		return false
+		return ""
 	}
-	if g := h.k0s.guard; !h.agent.installed {
-		counts := func(entry string) bool { return h.Runs(entry) && !h.Tolerates(entry) }
-		return g.expectsAgent && !g.begun && slices.ContainsFunc(g.listed, counts)
+	switch g := h.k0s.guard; {
+	case !h.agent.installed && g.expectsAgent && !g.begun:
+		return firstEntry(g.listed, func(entry string) bool { return h.Runs(entry) && !h.Tolerates(entry) })
+	case h.agent.installed && (h.lockedOut() || h.has(AgentDead)):
+		return firstEntry(h.agent.entries, h.Runs)
 	}
-	return (h.lockedOut() || h.has(AgentDead)) && slices.ContainsFunc(h.agent.entries, h.Runs)
+	return ""
+}
+
+func firstEntry(entries []string, matches func(string) bool) string {
+	if i := slices.IndexFunc(entries, matches); i >= 0 {
+		return entries[i]
+	}
+	return ""
 }
 
 // noteAgent remembers whether the Node has the agent's label.
@@ -113,9 +129,14 @@ func (h *Host) wakeGuard() {
 	}
 	g.due = time.Now().Truncate(interval).Add(interval)
 	h.during(time.Until(g.due), func() {
-		if h.k0s == k && g.poll(h) {
-			k.cleanItself()
+		if h.k0s != k || !g.poll(h) {
+			return
 		}
+		if g.unreported >= h.strandedLimit() {
+			k.endLoanForOwner(reclaim.ProcessMatch(h.unreportedProgram()))
+			return
+		}
+		k.cleanItself()
 	})
 }
 
@@ -127,7 +148,7 @@ func (h *Host) strandedLimit() int {
 	return guardMatches
 }
 
-// poll reports whether the host has to be cleaned.
+// poll reports whether the loan has to end.
 func (g *guard) poll(h *Host) bool {
 	if g.unreported++; !h.stranded() {
 		g.unreported = 0
@@ -168,6 +189,34 @@ func (k *k0s) endPods() {
 	k.running, k.stopped, k.guard.begun, k.guard.signalled = false, true, true, true
 	k.h.during(guardKillTime, func() { clear(k.h.containers) })
 	k.h.w.loop.After(guardStoreTime, k.cleanWhenAwake)
+}
+
+// ExceedReserve has the owner of a lent host need more memory than the reserve. The host needs a guard.
+func (h *Host) ExceedReserve() {
+	h.act("owner: needs more memory than the reserve", func() { h.k0s.endLoanForOwner(MemoryReason) })
+}
+
+// endLoanForOwner ends the pods and the kubelet, and then requests a reclaim.
+func (k *k0s) endLoanForOwner(reason string) {
+	if k.guard.begun {
+		return
+	}
+	k.endPods()
+	request := reclaim.Request{Reason: reason, At: time.Now()}
+	k.h.during(guardKillTime, func() { k.storeRequest(request) })
+}
+
+// storeRequest never overwrites a request that exists.
+func (k *k0s) storeRequest(request reclaim.Request) {
+	switch h := k.h; {
+	case h.k0s != k, time.Since(request.At) > guardRequestLimit:
+	case !h.guardAnswered():
+		h.during(guardRequestInterval, func() { k.storeRequest(request) })
+	case h.node != nil && !requests(h.node):
+		h.Note("guard: requests the Node's removal")
+		h.agent.annotate(request.Annotations())
+		h.requested()
+	}
 }
 
 func (k *k0s) cleanWhenAwake() {
