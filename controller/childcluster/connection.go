@@ -34,6 +34,9 @@ const (
 	// parallelEvictions is the number of evictions that it gets at once. A webhook can delay each of
 	// them for seconds, and pod deletes of emergencies must not wait for that.
 	parallelEvictions = 16
+	// settleDelay is the time in which a control plane that has just started marks the Nodes that no
+	// longer report: the election of its controller manager, and then a grace period of up to 50 s.
+	settleDelay = 2 * time.Minute
 )
 
 // Connection is a connection to a child cluster.
@@ -48,6 +51,8 @@ type Connection struct {
 	Client client.Client
 
 	slots, evictions, marks *semaphore.Weighted
+	// createdAt may be the end of an outage of the child cluster.
+	createdAt time.Time
 	// kubeconfig is a hash of the kubeconfig of the connection.
 	kubeconfig [sha256.Size]byte
 	// misses is the number of consecutive checks without an answer. Only the reconciler uses it.
@@ -68,9 +73,15 @@ type Connection struct {
 func newConnection(reader client.Reader, direct client.Client) *Connection {
 	running, cancel := context.WithCancel(context.Background())
 	return &Connection{
-		reader: reader, Client: direct, running: running, cancel: cancel,
+		reader: reader, Client: direct, running: running, cancel: cancel, createdAt: time.Now(),
 		slots: semaphore.NewWeighted(parallelWrites), evictions: semaphore.NewWeighted(parallelEvictions), marks: semaphore.NewWeighted(parallelWrites),
 	}
+}
+
+// NodesAreCurrent reports whether a Node that is Ready has a kubelet that reports. After an outage of
+// the control plane, every Node stays Ready for a while. c may be nil.
+func (c *Connection) NodesAreCurrent() bool {
+	return c != nil && time.Since(c.createdAt) >= settleDelay
 }
 
 // restMapper returns a mapper with the kinds that are used on child clusters. It replaces

@@ -89,7 +89,8 @@ func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *childcluster
 		sm = sm.DeepCopy() // storeHoldup compares the result with the stored value
 		sm.Status.HostMayWrite = false
 	}
-	return r.Hosts.Check(ctx, sm, machine, node, r.Now())
+	outdated := s.reclaim == nil && !s.child.NodesAreCurrent() // the owner does not wait for the child cluster
+	return r.Hosts.Check(ctx, sm, hostprobe.Loan{Machine: machine, Node: node, Outdated: outdated}, r.Now())
 }
 
 // awaitConnection waits for the first attempt to connect after a restart. Without the child cluster,

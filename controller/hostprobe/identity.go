@@ -69,7 +69,7 @@ func canonical(address string) string {
 // Identify is Check for a host that may be about to get a join token, or has just got one. The same
 // connection also sets Verdict.Proven and Verdict.Unverified.
 func (h Hosts) Identify(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
-	return h.check(ctx, sm, machine, node, now, true)
+	return h.check(ctx, sm, Loan{Machine: machine, Node: node}, now, true)
 }
 
 // answer is the result of one probe.

@@ -45,18 +45,27 @@ type Verdict struct {
 // the key exchange has merely failed.
 func (v Verdict) Mismatch() bool { return v.Unverified != "" && v.Proven.Key != Key{} }
 
-// Check probes the host of a ScheduledMachine and decides what follows from the result. machine and
-// node are nil if they do not exist. node is also nil if it cannot be read, so the caller has to clear
-// status.hostMayWrite if the Node was deleted.
-//
-// While a silent Node uses volumes, an answer without the recorded key counts as silence. The host may
-// be asleep with its volumes mounted, and another computer may have its address.
-func (h Hosts) Check(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time) (Verdict, error) {
-	return h.check(ctx, sm, machine, node, now, false)
+// Loan is what is known about the loan of a host. The zero value is no loan.
+type Loan struct {
+	// Machine and Node are nil if they do not exist. Node is also nil if it cannot be read, so the caller
+	// has to clear status.hostMayWrite if the Node was deleted.
+	Machine *unstructured.Unstructured
+	Node    *childcluster.Node
+	// Outdated reports whether the host may have fallen silent although Node does not show it.
+	Outdated bool
 }
 
-func (h Hosts) check(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *unstructured.Unstructured, node *childcluster.Node, now time.Time, identifies bool) (Verdict, error) {
-	guardsVolumes := machine != nil && keepsVolumes(sm, node)
+// Check probes the host of a ScheduledMachine and decides what follows from the result.
+//
+// While a Node may be silent and use volumes, an answer without the recorded key counts as silence. The
+// host may be asleep with its volumes mounted, and another computer may have its address.
+func (h Hosts) Check(ctx context.Context, sm *v1beta1.ScheduledMachine, loan Loan, now time.Time) (Verdict, error) {
+	return h.check(ctx, sm, loan, now, false)
+}
+
+func (h Hosts) check(ctx context.Context, sm *v1beta1.ScheduledMachine, loan Loan, now time.Time, identifies bool) (Verdict, error) {
+	machine, node := loan.Machine, loan.Node
+	guardsVolumes := machine != nil && mayKeepVolumes(sm, loan)
 	a, err := h.ask(ctx, sm, machine, identifies || guardsVolumes && sm.Annotations[v1beta1.HostKeyAnnotation] != "")
 	switch {
 	case err != nil:
@@ -90,7 +99,7 @@ func (h Hosts) judgeSilence(ctx context.Context, sm *v1beta1.ScheduledMachine, m
 	}
 	switch {
 	case a.objection != "":
-		verdict.Unexplained = a.explain(sm, "its answer does not count while the Node has volumes in use")
+		verdict.Unexplained = a.explain(sm, "its answer does not count while the Node may have volumes in use")
 		verdict.Waiting = verdict.Unexplained + ". " + verdict.Waiting
 	case overdue && verdict.Unexplained == "":
 		verdict.Unexplained = "Host " + a.away + " does not answer, and is not abandoned because it may still write to its volumes. " +
@@ -159,9 +168,16 @@ func hasVolumes(sm *v1beta1.ScheduledMachine, node *childcluster.Node) bool {
 	return node.UsesVolumes() && !node.OutOfService
 }
 
-// keepsVolumes is hasVolumes, unless a kubelet reports that could unmount them.
-func keepsVolumes(sm *v1beta1.ScheduledMachine, node *childcluster.Node) bool {
-	return hasVolumes(sm, node) && (node == nil || node.Silent)
+// mayKeepVolumes reports whether the host of a Machine may have volumes, and no kubelet that could
+// unmount them.
+func mayKeepVolumes(sm *v1beta1.ScheduledMachine, loan Loan) bool {
+	if loan.Node != nil {
+		return hasVolumes(sm, loan.Node) && (loan.Node.Silent || loan.Outdated)
+	}
+	if _, joined := capi.NodeRef(loan.Machine); joined && loan.Outdated {
+		return true
+	}
+	return hasVolumes(sm, nil)
 }
 
 func waitingForVolumes(sm *v1beta1.ScheduledMachine, since time.Time) string {

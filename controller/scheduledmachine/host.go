@@ -18,8 +18,7 @@ func (r *Reconciler) probeHost(ctx context.Context, s *scope) (_ wait, err error
 			err = r.identifyHost(ctx, s)
 			s.recordMismatch()
 		} else {
-			s.host, err = r.Hosts.Check(ctx, s.sm, s.machine, s.node, s.now)
-			s.probed = err == nil
+			err = r.askHost(ctx, s, false)
 		}
 	}
 	if s.host.Waiting == "" {

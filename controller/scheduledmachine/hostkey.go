@@ -41,12 +41,11 @@ func (s *scope) isBeforeLoan() bool {
 
 // identifyHost sets s.host with the host's key. A failed exchange spares a host that is set up: it has
 // the token already, and may only be busy with its join.
-func (r *Reconciler) identifyHost(ctx context.Context, s *scope) (err error) {
-	s.host, err = r.Hosts.Identify(ctx, s.sm, s.machine, s.node, s.now)
+func (r *Reconciler) identifyHost(ctx context.Context, s *scope) error {
+	err := r.askHost(ctx, s, true)
 	if s.machine != nil && isSetUp(s.machine) && !s.host.Mismatch() {
 		s.host.Unverified = ""
 	}
-	s.probed = err == nil
 	return err
 }
 

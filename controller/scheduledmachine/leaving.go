@@ -97,7 +97,7 @@ func awaitBootstrapData(_ context.Context, s *scope) (wait, error) {
 }
 
 // awaitConnection delays the deletion until the first attempt to connect after a restart has ended.
-// Without the Node, another computer's answer would free the volumes of a host that is asleep.
+// Without the Node, the deletion could not wait for its volumes.
 func awaitConnection(_ context.Context, s *scope) (wait, error) {
 	node, joined := capi.NodeRef(s.machine)
 	end := s.since(v1beta1.ConditionChildClusterReachable).Add(connectLimit)

@@ -13,8 +13,10 @@ import (
 // A host that has proved another SSH host key is recorded in status.refusal and the condition HostUnfit.
 // The record does not prevent a wake or a join, because the host must be able to prove its key.
 
-func (s *scope) hasMismatch() bool {
-	return s.sm.Status.Refusal != nil && s.sm.Status.Refusal.Reason == v1beta1.ReasonHostKeyMismatch
+func (s *scope) hasMismatch() bool { return isMismatch(s.sm.Status.Refusal) }
+
+func isMismatch(refusal *v1beta1.RefusalStatus) bool {
+	return refusal != nil && refusal.Reason == v1beta1.ReasonHostKeyMismatch
 }
 
 func (s *scope) keyAnnotation() string { return short(s.sm.Annotations[v1beta1.HostKeyAnnotation]) }
@@ -52,6 +54,15 @@ func (r *Reconciler) expireMismatch(_ context.Context, s *scope) (wait, error) {
 		s.forgetRefusal()
 	}
 	return wait{}, nil
+}
+
+// storeEndOfMismatch has to succeed before a Machine is created. With the old record, the right host
+// would count as another computer as soon as it is set up.
+func (r *Reconciler) storeEndOfMismatch(ctx context.Context, s *scope) error {
+	if !isMismatch(s.stored.Refusal) {
+		return nil
+	}
+	return r.store(ctx, s)
 }
 
 // isOtherHostSetUp reports whether the provider has set up a computer with another key. Its Machine is

@@ -74,6 +74,8 @@ type Reconciler struct {
 	protections protection.Cache
 	// departed has the UID of the last Machine that deleteDeadPods has handled, by the key of its ScheduledMachine.
 	departed sync.Map
+	// probes has the last probe of each ScheduledMachine whose status could not be written since, by its key.
+	probes sync.Map
 }
 
 // Controller describes the controller.
@@ -131,6 +133,7 @@ func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) 
 	case apierrors.IsNotFound(err):
 		r.forgetFailure(request.NamespacedName)
 		r.departed.Delete(request.NamespacedName)
+		r.probes.Delete(request.NamespacedName)
 		return ctrl.Result{}, nil
 	case err != nil:
 		failed := r.failures.Of(request.NamespacedName).With(err, r.Now())
@@ -179,6 +182,7 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1beta1.ScheduledMachine
 	r.leaveJoinQueue(s)
 	s.run(ctx, r.upkeep())
 	err := r.conclude(ctx, s, table[s.state()]) // a step may have changed the state
+	r.keepProbe(s, err)
 	if retry(s.fault) {
 		return ctrl.Result{}, err
 	}

@@ -55,6 +55,8 @@ type scope struct {
 	// host is the result of probeHost, if probed is true. A reconcile probes at most once.
 	host   hostprobe.Verdict
 	probed bool
+	// newProbe is nil unless this reconcile has connected to the host.
+	newProbe *probe
 	// mismatchEnded reports whether expireMismatch has ended the record of another host key.
 	mismatchEnded bool
 

@@ -76,6 +76,9 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 	if s.rereading {
 		return wait{message: creatingMessage, inJoinQueue: true}, nil // readProtection requeues
 	}
+	if err := r.storeEndOfMismatch(ctx, s); err != nil {
+		return wait{}, err
+	}
 	return r.createObjects(ctx, s)
 }
 

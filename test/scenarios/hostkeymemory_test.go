@@ -70,7 +70,7 @@ func TestMismatch_Ends(t *testing.T) {
 		end(d)
 		d.awaitCondition("HostUnfit=/", "")
 		require.Nil(t, d.SM().Status.Refusal)
-		require.Empty(t, blocked(d.Host))
+		d.w.Await("it is no longer reported", time.Second, func() bool { return blocked(d.Host) == "" })
 	})
 }
 

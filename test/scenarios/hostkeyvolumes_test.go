@@ -121,6 +121,7 @@ func TestOtherKey_DelaysNoRemovalThatIsSafe(t *testing.T) {
 		"a Node without volumes": func(d hostFixture) { d.loseAddress(); d.spec(specKill) },
 		"a kubelet that reports": func(d hostFixture) {
 			d.runJobPod("writer", claimedDisk)
+			d.w.Pass(2 * time.Minute) // a new connection may follow an outage
 			d.Break(sim.OtherHostKey)
 			d.spec(specKill)
 		},
