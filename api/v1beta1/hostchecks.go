@@ -17,6 +17,9 @@ const (
 	// SkippedChecksAnnotation is on the Machine and its bootstrap object; it lists the checks that the
 	// host skips before it joins, because they do not apply. The controller sets it.
 	SkippedChecksAnnotation = "5spot.finos.org/skipped-checks"
+	// PodNetworkAnnotation is on the Machine; it has the ports of kube-router and the pod CIDR with which
+	// the host is checked before it joins, as far as they are known. The controller sets it.
+	PodNetworkAnnotation = "5spot.finos.org/pod-network"
 	// HostKeyAnnotation on a ScheduledMachine is the SSH host key that its host must prove before it
 	// joins. The first successful join records "ADDRESS TYPE FINGERPRINT", which applies at that address
 	// only. An operator can also give a public key, which applies at every address. On the Machine, it is

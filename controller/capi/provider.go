@@ -17,11 +17,11 @@ import (
 
 // Bootstrap builds the bootstrap object. An error names the invalid field of the ScheduledMachine.
 func Bootstrap(sm *v1beta1.ScheduledMachine) (*unstructured.Unstructured, error) {
-	return BootstrapSkipping(sm, nil)
+	return BootstrapWith(sm, k0smotron.Checks{})
 }
 
-// BootstrapSkipping is Bootstrap for a host that skips the checks from k0smotron.SkippedChecks.
-func BootstrapSkipping(sm *v1beta1.ScheduledMachine, checks []string) (*unstructured.Unstructured, error) {
+// BootstrapWith is Bootstrap for a host whose checks are adapted to its cluster.
+func BootstrapWith(sm *v1beta1.ScheduledMachine, checks k0smotron.Checks) (*unstructured.Unstructured, error) {
 	if err := cmp.Or(k0smotron.ValidateNetworking(sm), k0smotron.ValidateArguments(sm)); err != nil {
 		return nil, err
 	}
@@ -29,9 +29,9 @@ func BootstrapSkipping(sm *v1beta1.ScheduledMachine, checks []string) (*unstruct
 	if err != nil {
 		return nil, err
 	}
-	k0smotron.ExtendBootstrap(sm, object, checks...)
-	if len(checks) > 0 {
-		object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1beta1.SkippedChecksAnnotation: strings.Join(checks, " ")}))
+	k0smotron.ExtendBootstrapWith(sm, object, checks)
+	if len(checks.Skipped) > 0 {
+		object.SetAnnotations(merge(object.GetAnnotations(), map[string]string{v1beta1.SkippedChecksAnnotation: strings.Join(checks.Skipped, " ")}))
 	}
 	return object, nil
 }

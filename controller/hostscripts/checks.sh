@@ -108,6 +108,10 @@ check_network() {
   if [ -n "$port" ] && is_listening "$port"; then
     refuse "$PORT_IN_USE" "a program uses the kubelet's port $port; set another port in spec.bootstrapSpec (--port in --kubelet-extra-args, or --profile), or ask the owner to free this one"
   fi
+  port=$(values metrics-port)
+  if [ -n "$port" ] && is_listening "$port"; then
+    refuse "$PORT_IN_USE" "a program uses port $port, without which kube-router does not start; set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig, or ask the owner to free the port (sudo ss -ltnp sport = :$port names the program)"
+  fi
   check_firewall
 }
 

@@ -69,11 +69,46 @@ func TestFirewalld_BlocksPodsUnlessSomethingMayAcceptThem(t *testing.T) {
 		} {
 			h := newHost(t, path)
 			test.install(t, &h)
-			status, output := h.sh(t, "-c", "root="+h.root+"; . ./common.sh; . ./podnetwork.sh; firewalld_blocks_pods")
-			require.Empty(t, output, name)
-			require.Equal(t, test.blocks, status == 0, name)
+			require.Equal(t, test.blocks, h.refusesPodNetwork(t, Join{}), name)
 		}
 	})
+}
+
+func TestFirewalld_CountsOnlySourcesThatMayBeThePodCIDR(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newHost(t, path)
+		for name, test := range map[string]struct {
+			sources, pods string
+			blocks        bool
+		}{
+			"Podman":                 {"10.88.0.0/16 10.89.0.0/16 10.89.1.0/24", "", true},
+			"Podman with IPv6":       {"10.89.0.0/24 fd52:2a5a:747e:3acd::/64", "10.244.0.0/16", true},
+			"one Node":               {"10.244.0.0/24", "10.244.0.0/16", true},
+			"one computer":           {"192.0.2.7 192.0.2.8/32", "", true},
+			"two Nodes":              {"10.244.0.0/23", "", false},
+			"Podman and pods":        {"10.88.0.0/16 10.244.0.0/16", "", false},
+			"more than Podman":       {"10.88.0.0/13", "", false},
+			"pods in Podman's range": {"10.88.0.0/16", "10.88.128.0/17", false},
+			"small pod CIDR":         {"192.168.200.0/24", "192.168.200.0/24", false},
+			"beside a small one":     {"192.168.201.0/24", "192.168.200.0/24", true},
+			"IPv6":                   {"fd00::/108", "", false},
+			"netmask":                {"10.244.0.0/255.255.0.0", "10.244.0.0/16", false},
+			"IP set":                 {"ipset:pods", "10.244.0.0/16", false},
+			"MAC address":            {"02:00:00:00:00:01", "10.244.0.0/16", false},
+		} {
+			firewalld{zones: listed("trusted", "target: ACCEPT; sources: "+test.sources)}.install(t, &h)
+			require.Equal(t, test.blocks, h.refusesPodNetwork(t, Join{PodNetwork: PodNetwork{CIDR: test.pods}}), name)
+		}
+	})
+}
+
+func TestFirewalld_PassesIfItsCheckIsSkipped(t *testing.T) {
+	t.Parallel()
+	h := newHost(t, os.Getenv("PATH"))
+	firewalld{}.install(t, &h)
+	require.False(t, h.refusesPodNetwork(t, Join{SkippedChecks: []string{CheckFirewalld}}))
+	require.True(t, h.refusesPodNetwork(t, Join{SkippedChecks: []string{CheckUfw}}))
 }
 
 func TestJoin_RefusesAFirewalldThatBlocksPodsOnlyWithASharedAddress(t *testing.T) {

@@ -109,6 +109,8 @@ type Join struct {
 	OwnDiskThresholds bool
 	// SkippedChecks are the checks that do not apply, such as CheckDisk.
 	SkippedChecks []string
+	// PodNetwork is what the network of the cluster is known to need from the host.
+	PodNetwork PodNetwork
 }
 
 // File is a file to write on the host before any command runs.
@@ -172,6 +174,9 @@ func data(join Join, config reclaim.Config) string {
 	write("download", join.Download)
 	write("k0s-directory", join.Directories...)
 	write("skip-check", join.SkippedChecks...)
+	write("bgp-port", join.PodNetwork.BGPPort)
+	write("metrics-port", join.PodNetwork.MetricsPort)
+	write("pod-cidr", join.PodNetwork.CIDR)
 	write("port", join.KubeletPort)
 	if !join.PortInProfile {
 		write("free-port", join.KubeletPort)

@@ -38,4 +38,20 @@ const (
 	CheckSavedRules = "saved-rules"
 	// CheckDisk compares the free disk space with the kubelet's default thresholds.
 	CheckDisk = "disk"
+	// CheckFirewalld tests whether firewalld would block connections to pods.
+	CheckFirewalld = "firewalld"
+	// CheckUfw tests whether ufw would block PodNetwork.BGPPort.
+	CheckUfw = "ufw"
 )
+
+// PodNetwork is what the network of a cluster needs from a host that shares its address with the Node.
+// A field is empty unless its value is certain.
+type PodNetwork struct {
+	// BGPPort is the port at which kube-router learns the routes to the pods of other Nodes. The host
+	// refuses to join if ufw blocks it.
+	BGPPort string
+	// MetricsPort is a port without which kube-router exits. The host refuses to join if it is in use.
+	MetricsPort string
+	// CIDR is the IPv4 range of all pods. A source of firewalld that covers it admits them.
+	CIDR string
+}

@@ -27,6 +27,16 @@ type Child struct {
 	DaemonSets []appsv1.DaemonSet
 	// DefaultProfiles are the ConfigMaps of the worker profile "default".
 	DefaultProfiles []corev1.ConfigMap
+	// ProxyConfigs are the ConfigMaps of kube-proxy.
+	ProxyConfigs []corev1.ConfigMap
+}
+
+// Checks adapts the checks of a host to its cluster.
+type Checks struct {
+	// Skipped is the result of SkippedChecks.
+	Skipped []string
+	// PodNetwork is the result of PodNetworkOf.
+	PodNetwork hostscripts.PodNetwork
 }
 
 // SkippedChecks returns the checks of a host that are known not to apply to it or to its cluster.

@@ -75,19 +75,20 @@ func SSHAddress(infrastructure *unstructured.Unstructured) (host string, port in
 
 // addJoinCommand adds the files of the host check before the user's files, its commands around
 // the user's commands, and the kubelet's flags.
-func addJoinCommand(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstructured, skippedChecks []string) {
+func addJoinCommand(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstructured, checks Checks) {
 	spec := bootstrap.Object["spec"].(map[string]any)
 	join := joinOf(sm, spec)
-	join.SkippedChecks, join.Files = skippedChecks, stageFiles(spec)
+	before, after := "preK0sCommands", "postK0sCommands"
+	if bootstrap.GroupVersionKind().Version == "v1beta1" {
+		before, after = "preStartCommands", "postStartCommands"
+	}
+	join.SkippedChecks = slices.Concat(checks.Skipped, firewallsNamedIn(spec[before], spec[after]))
+	join.PodNetwork, join.Files = checks.PodNetwork, stageFiles(spec)
 	addKubeletFlags(spec, join)
 	addNetworkLabels(sm, bootstrap)
 	var files []any
 	for _, file := range hostscripts.JoinFiles(join) {
 		files = append(files, map[string]any{"path": file.Path, "content": file.Content, "permissions": file.Permissions})
-	}
-	before, after := "preK0sCommands", "postK0sCommands"
-	if bootstrap.GroupVersionKind().Version == "v1beta1" {
-		before, after = "preStartCommands", "postStartCommands"
 	}
 	if userFiles, ok := listOf(spec, "files"); ok {
 		spec["files"] = slices.Concat(files, userFiles)

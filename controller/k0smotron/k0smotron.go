@@ -14,10 +14,15 @@ import (
 
 // ExtendBootstrap adds the Node's taints to a bootstrap object, and the check of the host if
 // GetsJoinCheck is true.
-func ExtendBootstrap(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstructured, skippedChecks ...string) {
+func ExtendBootstrap(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstructured) {
+	ExtendBootstrapWith(sm, bootstrap, Checks{})
+}
+
+// ExtendBootstrapWith is ExtendBootstrap for a cluster whose needs are known.
+func ExtendBootstrapWith(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstructured, checks Checks) {
 	addTaints(sm, bootstrap)
 	if GetsJoinCheck(sm) {
-		addJoinCommand(sm, bootstrap, skippedChecks)
+		addJoinCommand(sm, bootstrap, checks)
 	}
 }
 

@@ -22,12 +22,13 @@ import (
 // childSettingsTimeout is short, because most hosts also pass the checks that they could skip.
 const childSettingsTimeout = 2 * time.Second
 
-// skippedChecks returns the checks that the host of a new Machine does not need.
-func skippedChecks(ctx context.Context, s *scope) []string {
+// hostChecks returns how the host of a new Machine is checked.
+func hostChecks(ctx context.Context, s *scope) k0smotron.Checks {
 	if !k0smotron.GetsJoinCheck(s.sm) {
-		return nil
+		return k0smotron.Checks{}
 	}
-	return k0smotron.SkippedChecks(s.sm, readChildSettings(ctx, s.child), s.now)
+	child := readChildSettings(ctx, s.child)
+	return k0smotron.Checks{Skipped: k0smotron.SkippedChecks(s.sm, child, s.now), PodNetwork: k0smotron.PodNetworkOf(child, s.cluster)}
 }
 
 // readChildSettings reads from the API server. A watch would need rights that a limited kubeconfig
@@ -39,15 +40,17 @@ func readChildSettings(ctx context.Context, child *childcluster.Connection) k0sm
 	ctx, cancel := context.WithTimeout(ctx, childSettingsTimeout)
 	defer cancel()
 	var daemonSets appsv1.DaemonSetList
-	var profiles corev1.ConfigMapList
+	var profiles, proxies corev1.ConfigMapList
+	system := client.InNamespace(metav1.NamespaceSystem)
 	err := child.Do(ctx, func(ctx context.Context) error {
 		return errors.Join(child.Client.List(ctx, &daemonSets),
-			child.Client.List(ctx, &profiles, client.InNamespace(metav1.NamespaceSystem), client.MatchingLabels{k0smotron.ProfileLabel: "default"}))
+			child.Client.List(ctx, &profiles, system, client.MatchingLabels{k0smotron.ProfileLabel: "default"}),
+			child.Client.List(ctx, &proxies, system, client.MatchingLabels{"k8s-app": "kube-proxy"}))
 	})
 	if err != nil {
 		ctrl.LoggerFrom(ctx).V(1).Info("Cannot read which checks of the host apply to the child cluster", "cause", childcluster.Explain(err))
 	}
-	return k0smotron.Child{DaemonSets: daemonSets.Items, DefaultProfiles: profiles.Items}
+	return k0smotron.Child{DaemonSets: daemonSets.Items, DefaultProfiles: profiles.Items, ProxyConfigs: proxies.Items}
 }
 
 // skipsMoreChecks reports whether the host has failed a check that can be skipped, and a new Machine
@@ -59,7 +62,21 @@ func skipsMoreChecks(ctx context.Context, s *scope) bool {
 		return false
 	}
 	recorded := strings.Fields(s.machine.GetAnnotations()[v1beta1.SkippedChecksAnnotation])
-	return slices.ContainsFunc(skippedChecks(ctx, s), func(check string) bool { return !slices.Contains(recorded, check) })
+	return slices.ContainsFunc(hostChecks(ctx, s).Skipped, func(check string) bool { return !slices.Contains(recorded, check) })
+}
+
+// podNetworkChanged reports whether the host has failed a check that depends on the cluster's network,
+// and a new Machine would be checked for another one. An unreadable cluster has not changed; otherwise
+// a timeout would let the host join unchecked.
+func podNetworkChanged(ctx context.Context, s *scope) bool {
+	reason, _ := k0smotron.JoinRefusal(s.joinFailure())
+	dependsOnNetwork := reason == k0smotron.FirewallAtRisk || reason == k0smotron.PortInUse
+	if !dependsOnNetwork || !k0smotron.GetsJoinCheck(s.sm) {
+		return false
+	}
+	child := readChildSettings(ctx, s.child)
+	network := k0smotron.DescribePodNetwork(k0smotron.PodNetworkOf(child, s.cluster))
+	return len(child.DaemonSets) > 0 && network != s.machine.GetAnnotations()[v1beta1.PodNetworkAnnotation]
 }
 
 // skipsDeclaredCheck reports whether the Machine skips a test of the firewall that the annotations now
@@ -75,5 +92,5 @@ func skipsDeclaredCheck(ctx context.Context, s *scope) bool {
 	exceeds := func(allowed []string) bool {
 		return slices.ContainsFunc(recorded, func(check string) bool { return check != hostscripts.CheckDisk && !slices.Contains(allowed, check) })
 	}
-	return exceeds(k0smotron.SkippedChecks(s.sm, k0smotron.Child{}, s.now)) && exceeds(skippedChecks(ctx, s))
+	return exceeds(k0smotron.SkippedChecks(s.sm, k0smotron.Child{}, s.now)) && exceeds(hostChecks(ctx, s).Skipped)
 }

@@ -29,7 +29,8 @@ const deletionCheckInterval = 5 * time.Second
 // createObjects creates the bootstrap, infrastructure and Machine objects. After an interruption,
 // the next reconcile creates those that are missing.
 func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) {
-	bootstrap, err := capi.BootstrapSkipping(s.sm, skippedChecks(ctx, s))
+	checks := hostChecks(ctx, s)
+	bootstrap, err := capi.BootstrapWith(s.sm, checks)
 	if err != nil {
 		return wait{}, &Fault{Reason: v1beta1.ReasonInvalidSpec, Message: err.Error()}
 	}
@@ -43,6 +44,9 @@ func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) 
 	record := labels.Set{
 		v1beta1.AddressAnnotation: loginAddress(infrastructure), v1beta1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm),
 		v1beta1.HostKeyAnnotation: s.host.Proven.String(), v1beta1.KubeletPortAnnotation: hostprobe.KubeletPort(s.sm),
+	}
+	if network := k0smotron.DescribePodNetwork(checks.PodNetwork); network != "" {
+		record[v1beta1.PodNetworkAnnotation] = network
 	}
 	for _, name := range capi.UnhashedAnnotations() {
 		if value, found := bootstrap.GetAnnotations()[name]; found {

@@ -55,6 +55,8 @@ func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait,
 		cause = "spec.killIfCommands has changed"
 	case failed && skipsMoreChecks(ctx, s):
 		cause = "A check of the host no longer applies"
+	case failed && podNetworkChanged(ctx, s):
+		cause = "The network of the child cluster has changed"
 	case failed && skipsDeclaredCheck(ctx, s):
 		cause = "The host's firewall must now be tested"
 	case failed && s.machineAge() > tokenLimit:

@@ -2,9 +2,7 @@ package check
 
 import (
 	"context"
-	"regexp"
 	"slices"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,21 +24,9 @@ func (c cluster) ports(ctx context.Context, machines []*machine) []Finding {
 	} else if err != nil {
 		return c.unchecked("DaemonSets", err)
 	}
-	for _, router := range list.Items {
-		for _, container := range router.Spec.Template.Spec.Containers {
-			if metricsPort(slices.Concat(container.Command, container.Args)) == "8080" {
-				return warning("kube-router of "+c.title()+" needs port 8080 of each host, so no pod starts on a host where that port is in use",
-					"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig (docs/start/workstation.md#ports-and-firewall)"+orDedicated(machines...))
-			}
-		}
+	if k0smotron.MetricsPort(list.Items) != "8080" {
+		return nil
 	}
-	return nil
-}
-
-// metricsPort returns the value of the last --metrics-port, or "". k0s puts rawArgs after its own flags.
-func metricsPort(args []string) (port string) {
-	for _, match := range regexp.MustCompile(`--metrics-port[= ](\d+)`).FindAllStringSubmatch(strings.Join(args, " "), -1) {
-		port = match[1]
-	}
-	return port
+	return warning("kube-router of "+c.title()+" needs port 8080 of each host, so a host refuses to join while that port is in use",
+		"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig (docs/start/workstation.md#ports-and-firewall)"+orDedicated(machines...))
 }
