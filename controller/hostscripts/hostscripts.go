@@ -74,6 +74,8 @@ type Join struct {
 	Token string
 	// Files are the paths of the user's files. k0smotron has to upload them to StagedPath.
 	Files []string
+	// Secrets are those of Files that come from a Secret and have no permissions. New ones get mode 0600.
+	Secrets []string
 	// Uploaded are k0smotron's own files, which it may write before JoinCommand, and Created those that
 	// it may write afterwards. The clean-up removes those that the host did not have before.
 	Uploaded, Created []string
@@ -164,6 +166,9 @@ func data(join Join, config reclaim.Config) string {
 	write("cluster", join.Cluster)
 	write("token", join.Token)
 	write("file", join.Files...)
+	for _, secret := range join.Secrets {
+		write("secret", strconv.Itoa(slices.Index(join.Files, secret)+1))
+	}
 	write("uploaded", join.Uploaded...)
 	write("created", join.Created...)
 	write("overwritten", join.Overwritten)

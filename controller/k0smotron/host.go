@@ -83,7 +83,8 @@ func addJoinCommand(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstru
 		before, after = "preStartCommands", "postStartCommands"
 	}
 	join.SkippedChecks = slices.Concat(checks.Skipped, firewallsNamedIn(spec[before], spec[after]))
-	join.PodNetwork, join.Files = checks.PodNetwork, stageFiles(spec)
+	join.PodNetwork = checks.PodNetwork
+	join.Files, join.Secrets = stageFiles(spec)
 	addKubeletFlags(spec, join)
 	addNetworkLabels(sm, bootstrap)
 	var files []any

@@ -107,8 +107,9 @@ func fileIn(directory any, byDefault, name string) string {
 }
 
 // stageFiles redirects the uploads of the user's files to hostscripts.StagedPath, and returns their
-// own paths. Of several files with one path, the last one wins, as in k0smotron.
-func stageFiles(bootstrap map[string]any) (paths []string) {
+// own paths, and among them the Secrets without permissions. Of several files with one path, the last
+// one wins, as in k0smotron.
+func stageFiles(bootstrap map[string]any) (paths, secrets []string) {
 	files, _ := listOf(bootstrap, "files")
 	for _, entry := range files {
 		file, _ := entry.(map[string]any)
@@ -120,8 +121,17 @@ func stageFiles(bootstrap map[string]any) (paths []string) {
 			paths = append(paths, name)
 		}
 		file["path"] = hostscripts.StagedPath(slices.Index(paths, name))
+		if isSecretWithoutPermissions(file) {
+			secrets = append(secrets, name)
+		}
 	}
-	return paths
+	return paths, secrets
+}
+
+func isSecretWithoutPermissions(file map[string]any) bool {
+	source, _ := file["contentFrom"].(map[string]any)
+	permissions, _ := file["permissions"].(string)
+	return source["secretRef"] != nil && permissions == ""
 }
 
 // addKubeletFlags merges the flags for priority, memory, disk and DNS with the user's into one argument.

@@ -35,3 +35,14 @@ func TestValidateArguments_RefusesQuotesThatWouldBeCut(t *testing.T) {
 		require.Equal(t, valid, err == nil, "%s: %v", item, err)
 	}
 }
+
+func TestStageFiles_NamesSecretsWithoutPermissions(t *testing.T) {
+	from := func(kind string) map[string]any { return map[string]any{kind: map[string]any{"name": "a"}} }
+	_, secrets := stageFiles(map[string]any{"files": []any{
+		map[string]any{"path": "/etc/inline", "content": "a"},
+		map[string]any{"path": "/etc//secret", "contentFrom": from("secretRef")},
+		map[string]any{"path": "/etc/shared", "contentFrom": from("secretRef"), "permissions": "0644"},
+		map[string]any{"path": "/etc/settings", "contentFrom": from("configMapRef")},
+	}})
+	require.Equal(t, []string{"/etc/secret"}, secrets)
+}
