@@ -180,10 +180,14 @@ hidden_user_files() {
 # escape_for_unit turns its input into text that can stand between double quotes in a unit.
 escape_for_unit() { sed 's/["\]/\\&/g; s/%/%%/g'; }
 
-# show_user_files prints the settings that let k0s read the user's files in hidden directories. With
-# the "-", k0s also starts if the owner has deleted one.
+# show_user_files prints the settings that let k0s read the user's files in hidden directories. k0s gets
+# the copies that protect.sh makes at its first start, because the owner may later store his own login
+# in such a file. With the "-", k0s also starts if a command of the user has deleted one.
 show_user_files() {
-  hidden_user_files | escape_for_unit | sed 's/.*/BindReadOnlyPaths="-&"/'
+  hidden_user_files | sed 's/^/shown /' >>"$record/data"
+  hidden_user_files | escape_for_unit | while IFS= read -r file; do
+    printf 'BindReadOnlyPaths="-%s":"%s"\n' "$record/private/shown$file" "$file"
+  done
 }
 
 # show_k0s_directories prints the settings that let k0s use its directories if they are in hidden

@@ -112,8 +112,29 @@ func TestIsolation_ShowsOnlyFilesOfUserInHiddenDirectories(t *testing.T) {
 				shown = append(shown, strings.TrimSpace(path))
 			}
 		}
-		require.Equal(t, []string{`"-/root/.docker/new/config.json"`, `"-/home/ada/a \"b\" %%h\\"`}, shown)
+		bind := func(path string) string { return `"-` + h.root + shownCopies + path + `":"` + path + `"` }
+		require.Equal(t, []string{bind("/root/.docker/new/config.json"), bind(`/home/ada/a \"b\" %%h\\`)}, shown)
 	})
+}
+
+const shownCopies = "/var/lib/5spot-host/private/shown"
+
+func TestIsolation_ShowsHiddenFileAsItWasAtTheFirstStart(t *testing.T) {
+	t.Parallel()
+	const login, deleted = "/root/.docker/config.json", "/root/.npmrc"
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.touch(t, "root/.profile")
+	h.lend(t, Join{Isolation: "Files", Files: []string{login, deleted}})
+	h.write(t, login, "edited by a command of the user")
+	require.NoError(t, os.Remove(h.root+deleted))
+	for range 2 {
+		status, output := h.sh(t, h.root+"/var/lib/5spot-host/protect.sh", "once", h.root)
+		require.Zero(t, status, output)
+		require.Equal(t, "edited by a command of the user", h.read(t, shownCopies+login))
+		require.False(t, h.has(shownCopies+deleted))
+		h.write(t, login, "the owner's login")
+		h.write(t, deleted, "the owner's token")
+	}
 }
 
 // Without such an entry, the file would be the owner's login.

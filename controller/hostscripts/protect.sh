@@ -14,11 +14,21 @@ machine=$(recorded machine) isolation=$(recorded isolation) mounts=$(recorded mo
 networks=$record/private/etc/cni/net.d
 read_unit
 
+# copy_shown_files copies the user's files in hidden directories for k0s; see show_user_files.
+copy_shown_files() {
+  recorded shown | while IFS= read -r file; do
+    if [ -f "$root$file" ] && [ ! -e "$record/private/shown$file" ]; then
+      copy_file "$(resolved "$root$file")" "$record/private/shown$file"
+    fi
+  done
+}
+
 # record_first_start notes what the files and commands of the user have set up for the cluster.
 record_first_start() {
   if [ -e "$record/first-start" ]; then
     return
   fi
+  copy_shown_files
   if [ "$isolation" = Full ]; then
     {
       recorded file | grep ^/etc/cni/
