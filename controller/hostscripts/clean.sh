@@ -81,6 +81,16 @@ k0s_is_broken() { [ "$1" -ge 126 ] || [ ! -s "$(command -v "$k0s")" ]; }
 
 k0s_runs() { grep -qs " /run/k0s/status.sock$" "$root/proc/net/unix"; }
 
+# may_remove_without_k0s reports whether the clean-up may do the work of a broken k0s. With a record,
+# restore_files deletes the directories of k0s afterwards. Without one, only a service may go whose
+# data is gone already, as after a rollback of /etc.
+may_remove_without_k0s() {
+  if k0s_runs; then
+    return 1
+  fi
+  has_record || [ ! -e "$data_dir/kubelet.conf" ]
+}
+
 # reset_k0s deletes the service and the directories of k0s, and fails if it is still installed.
 reset_k0s() {
   if owner_has_k0s_controller; then
@@ -106,9 +116,7 @@ reset_k0s() {
   limit 180 env PATH="$stubs:$PATH" "$k0s" reset "$@"
   reset_status=$?
   rm -rf "$stubs"
-  # A broken k0s has removed nothing. restore_files will delete its directories, but only the record
-  # shows that they held nothing else, and nothing may be deleted under a k0s that still runs.
-  if k0s_is_broken $reset_status && has_record && ! k0s_runs; then
+  if k0s_is_broken $reset_status && may_remove_without_k0s; then
     remove_service
     remove_credential
     rm -rf "$root/run/k0s"

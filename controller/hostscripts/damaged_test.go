@@ -14,6 +14,7 @@ func TestCleanUp_CompletesWithDamagedK0s(t *testing.T) {
 	for name, damage := range map[string]string{
 		"k0s is empty":                ": >opt/k0s",
 		"k0s is deleted":              "rm opt/k0s",
+		"k0s is not executable":       "chmod a-x opt/k0s",
 		"k0s is killed and deleted":   "rm opt/k0s; mkdir run/k0s; touch run/k0s/status.sock",
 		"k0s is cut short":            `printf '#!/bin/sh\nkill -SEGV $$\n' >opt/k0s`,
 		"the unit is empty":           ": >" + unitPath,
@@ -101,4 +102,50 @@ func TestCleanUp_LeavesNothingOfFailedDownload(t *testing.T) {
 	h.sh(t, h.root+"/var/lib/5spot-host/start.sh", "download", h.root)
 	h.cleanUp(t, "ws-1")
 	require.Equal(t, before, h.tree(t))
+}
+
+// A snapshot of /etc from during a loan has the unit of k0s, but neither k0s nor the record.
+func TestJoin_FollowsRollbackOfEtc(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.write(t, "var/lib/k0s/images/site.tar", "of the owner")
+	before := h.tree(t)
+	h.write(t, unitPath, "ExecStart=/nonexistent/k0s --labels=k0smotron.io/machine-name=ws-1\n")
+	h.lend(t, Join{Directories: []string{"/var/lib/k0s"}})
+	h.cleanUp(t, "ws-1")
+	require.Equal(t, before, h.tree(t))
+}
+
+func TestCleanUp_KeepsBackupUntilRestoredFileIsOnTheDisk(t *testing.T) {
+	t.Parallel()
+	for name, failing := range map[string]string{"its content": "*.5spot-new", "its name": "*/net.d/"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const file = "etc/cni/net.d/10-calico.conflist"
+			h := newWorkstation(t, os.Getenv("PATH"))
+			h.write(t, file, "of the owner")
+			h.program(t, "sync", "")
+			before := h.tree(t)
+			h.lend(t, Join{})
+			h.program(t, "sync", `case $1 in `+failing+`) exit 1 ;; esac`)
+			h.cleanUp(t, "ws-1")
+			require.Equal(t, "of the owner", h.read(t, "var/lib/5spot-host/kept/"+file))
+
+			status, output := h.joinAs(t, Join{Cluster: "team-b/child"})
+			require.Equal(t, StatusWriteFailed, status, output)
+			h.program(t, "sync", "")
+			h.cleanUp(t, "ws-1")
+			require.Equal(t, before, h.tree(t))
+		})
+	}
+}
+
+func TestJoin_ReportsPendingRestoreOfAnotherMachine(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.write(t, "var/lib/5spot-host/data", "machine ws-2\n")
+	h.write(t, "var/lib/5spot-host/unrestored", "old 1-1 /home/ada/.npmrc\n")
+	status, output := h.joinAs(t, Join{})
+	require.Equal(t, StatusWriteFailed, status, output)
+	require.Contains(t, output, "/home/ada/.npmrc is not yet restored")
 }

@@ -25,8 +25,8 @@ is_there() { [ -e "$1" ] || [ -L "$1" ]; }
 
 is_file_or_link() { [ -f "$1" ] || [ -L "$1" ]; }
 
-# copy_file SOURCE TARGET gives the copy its name once it is complete. Image bundles are large, so it
-# links them where possible.
+# copy_file SOURCE TARGET gives the copy its name once it is on the disk. Image bundles are large, so
+# it links them where possible.
 copy_file() {
   copy=$(aside "$2")-new
   mkdir -p "${2%/*}"
@@ -34,7 +34,9 @@ copy_file() {
     */images/*) ln -f "$1" "$copy" 2>/dev/null || cp -pP "$1" "$copy" ;;
     *) cp -pP "$1" "$copy" ;;
   esac || return 1
-  flush "$copy"
+  if [ ! -L "$copy" ]; then
+    limit 60 sync "$copy" || return 1
+  fi
   mv "$copy" "$2"
 }
 
@@ -80,9 +82,6 @@ record_files() {
   recorded directory | while IFS= read -r path; do
     find "$root$path" -type d -exec stat -c '%a %u:%g %n' {} + 2>/dev/null
   done >"$record/directories"
-  placed_files | while IFS= read -r path; do
-    printf '%s %s\n' "$(disk_of "$path")" "$path"
-  done >"$record/disks"
   taken_by_reset | copy_files "$root" "$record/kept"
 }
 
@@ -93,7 +92,7 @@ aside() { printf '%s\n' "${1%/*}/.${1##*/}.5spot"; }
 # it is not, a missing file may just be out of sight. /run/user is gone for good after a logout.
 is_on_its_disk() {
   case $1 in /run/user/*) return 0 ;; esac
-  ! is_new disks "$(disk_of "$1") $1"
+  ! is_new disks "any $1" || ! is_new disks "$(disk_of "$1") $1"
 }
 
 # remove_new_file CHECKSUM PATH removes a file that the join has created, unless it has been edited.
@@ -127,6 +126,14 @@ restore_original() {
   fi
 }
 
+# restore_copy PATH fails until the file and its name are on the disk, because the record has its only backup.
+restore_copy() {
+  if ! is_there "$root$1"; then
+    copy_file "$record/kept$1" "$root$1" || return 1
+  fi
+  limit 60 sync "$root${1%/*}/"
+}
+
 # restore_file AGE CHECKSUM PATH undoes what the loan has done to a file, and can run twice. It fails
 # while the file system is read-only or not mounted. CHECKSUM is that of the content which the join has
 # put there. AGE says what the host had before:
@@ -138,7 +145,7 @@ restore_file() {
   case $1 in
     new) remove_new_file "$2" "$3" ;;
     old) restore_original "$2" "$3" ;;
-    kept) printf '%s\n' "$3" | copy_files "$record/kept" "$root" ;;
+    kept) restore_copy "$3" ;;
   esac
 } 2>/dev/null
 

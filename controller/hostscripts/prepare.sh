@@ -19,9 +19,9 @@ new_uploads() {
   values uploaded
 }
 
-# check_restored refuses while a file of the owner waits to be restored.
+# check_restored refuses while a file of the owner waits to be restored, after the loan of any Machine.
 check_restored() {
-  if [ -e "$record/unrestored" ]; then
+  if [ -e "$record/data" ] && [ -e "$record/unrestored" ]; then
     file=$(sed 's/^[^ ]* [^ ]* //; q' "$record/unrestored")
     refuse "$WRITE_FAILED" "$file is not yet restored after the last loan; mount its file system, and make it writable"
   fi
@@ -74,6 +74,7 @@ undo() {
 }
 
 prepare_host() {
+  check_restored
   check_host
   reserve_memory
   check_isolation

@@ -33,6 +33,20 @@ list_directories() {
   done
 }
 
+# disks_of_files prints "DISK PATH" for each file that the join places, so that the clean-up can wait for
+# a disk that is not mounted. In a directory of k0s, DISK is "any": k0s reset deletes that directory,
+# and df takes a subvolume of Btrfs for a disk.
+disks_of_files() {
+  placed_files | while IFS= read -r file; do
+    real=$(resolved "$(existing "$file")")
+    if is_below "${real#"$root"}" "$(k0s_directories)"; then
+      printf 'any %s\n' "$file"
+    else
+      printf '%s %s\n' "$(disk_of "$file")" "$file"
+    fi
+  done
+}
+
 copy_scripts() {
   for script in clean files network units guard node profile reclaim memory protect nftables start join programs desk; do
     cp "$here/$script.sh" "$record" || return 1
@@ -66,6 +80,7 @@ write_record() {
   values uploaded | list_uploads "$(values token)" >"$record/uploads"
   record_network
   record_files || return 1
+  disks_of_files >"$record/disks"
   replaced_in_k0s | copy_files "$root" "$record/kept" || return 1
   values uploaded | while IFS= read -r path; do
     flush "$root$path"
