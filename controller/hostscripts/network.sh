@@ -48,6 +48,8 @@ record_network() {
 # was_on SETTING reports whether a setting was 1 before the join.
 was_on() { grep -qxF "$root/proc/sys/$1:1" "$record/settings"; }
 
+was_off() { grep -qxF "$root/proc/sys/$1:0" "$record/settings"; }
+
 # is_listening PORT reports whether a program listens on a TCP port.
 is_listening() { grep -qsE ":$(printf %04X "$1") 0+:0000 0A " "$root/proc/net/tcp" "$root/proc/net/tcp6"; }
 
@@ -254,6 +256,35 @@ restore_forwarding() {
   done
 }
 
+# docker_settings prints the configuration of dockerd and the arguments with which it runs.
+docker_settings() {
+  cat "$root/etc/docker/daemon.json" "$root/var/snap/docker/current/config/daemon.json"
+  system systemctl show --property=ExecStart docker.service
+  grep -lx dockerd "$root"/proc/[0-9]*/comm | while IFS= read -r file; do
+    tr '\000' ' ' <"${file%/*}/cmdline"
+  done
+} 2>/dev/null
+
+# docker_may_drop reports whether the owner lets Docker set the policy of the chain FORWARD.
+docker_may_drop() {
+  in_file='"ip-forward-no-drop" *: *true|"(iptables|ip-forward)" *: *false'
+  as_flag='--ip-forward-no-drop( |=true|$)|--(iptables|ip-forward)=false'
+  ! docker_settings | tr '\n\t\r' '   ' | grep -qE -e "$in_file" -e "$as_flag"
+}
+
+# drop_for_docker FAMILY PROGRAM sets the policy that a Docker omits if it first starts during a loan,
+# because it finds forwarding turned on. Without it, the LAN could reach the owner's containers and VPN.
+drop_for_docker() {
+  if ! was_off "net/$1/conf/all/forwarding" || ! system "$2" --wait -S DOCKER >/dev/null 2>&1; then
+    return 0
+  fi
+  if docker_may_drop; then
+    system "$2" --wait -P FORWARD DROP
+  fi
+}
+
+has_new_docker_bridge() { [ -d "$root/sys/class/net/docker0" ] && is_new links docker0; }
+
 # unload_bridge_filter uses rmmod, because modprobe -r would also unload the module bridge, which
 # deletes the bridges of the owner.
 unload_bridge_filter() {
@@ -281,5 +312,8 @@ restore_network() {
   unload_bridge_filter
   if ! $new_bridge; then
     restore_forwarding
+  elif has_new_docker_bridge; then
+    drop_for_docker ipv4 iptables
+    drop_for_docker ipv6 ip6tables
   fi
 }
