@@ -47,16 +47,6 @@ kubelet_port() {
   } | head -n 1
 }
 
-# name_servers prints the addresses to which CoreDNS forwards. nft would reject all rules for one
-# that is malformed.
-name_servers() {
-  file=$(profile | sed -n 's|^resolvConf: /|/|p')
-  byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])' group='[0-9a-fA-F]{1,4}'
-  groups="($group(:$group){0,5})?"
-  tr -d '\r' <"$root${file:-/etc/resolv.conf}" | awk '$1 == "nameserver" { print $2 }' |
-    grep -xE "$byte(\.$byte){3}|$group(:$group){7}|$groups::$groups"
-} 2>/dev/null
-
 # accept_to [MATCH] prints a rule for each address of its input.
 accept_to() { sed "s/.*:.*/ip6 daddr & ${1:+$1 }accept/; s/^[0-9.][0-9.]*\$/ip daddr & ${1:+$1 }accept/"; }
 

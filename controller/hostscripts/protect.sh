@@ -9,6 +9,7 @@ here=${0%/*} root=${2-}
 . "$here/files.sh"
 . "$here/network.sh"
 . "$here/units.sh"
+. "$here/resolver.sh"
 . "$here/nftables.sh"
 machine=$(recorded machine) isolation=$(recorded isolation) mounts=$(recorded mounts) api=$(recorded api)
 networks=$record/private/etc/cni/net.d
@@ -165,6 +166,7 @@ protect() {
 
 once() {
   record_first_start
+  remember_servers
   protect || return
   if needs_plugins_on_host; then
     show_plugins
@@ -201,6 +203,7 @@ repeat() {
       return 0
     fi
     protect
+    follow_name_servers
   done
 }
 
