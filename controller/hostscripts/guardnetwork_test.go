@@ -29,7 +29,7 @@ func TestGuard_KeepsLoanWhileOnlyDedicatedIPReachesAPIServer(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		if newHost(t, path).prefersApplets(t) {
-			return // its tools cannot be replaced
+			t.Skip("this shell runs its own tools, so the test cannot replace them")
 		}
 		for _, curl := range []string{"exec api-server", "exit 127"} {
 			h := withTwoNetworks(t, path, "4711", "")

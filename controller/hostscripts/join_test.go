@@ -53,7 +53,7 @@ func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		if newHost(t, path).prefersApplets(t) {
-			return // its tools cannot be replaced
+			t.Skip("this shell runs its own tools, so the test cannot replace them")
 		}
 		for name, test := range map[string]struct {
 			prepare func(h *host)
@@ -163,7 +163,7 @@ func TestJoin_IgnoresItsOwnProcesses(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		if strings.HasSuffix(t.Name(), "busybox") {
-			return // BusyBox's timeout has a child process with the same arguments, which is no ancestor of the script
+			t.Skip("BusyBox's timeout has a child process with the same arguments, which is no ancestor of the script")
 		}
 		h := newHost(t, path)
 		require.NoError(t, os.RemoveAll(filepath.Join(h.root, "proc")))

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 )
 
 // Commands of testdata/networks.sh, which print what is not as expected.
@@ -148,4 +149,24 @@ open container 198.51.100.2:80 10.0.3.2:80
 open vm 192.0.2.1:80`+clusterWorks))
 		})
 	}
+}
+
+// The loopback interface stands in for WireGuard, which is not Ethernet either, but needs a module.
+func TestFull_LetsAHotspotReachTheVPN(t *testing.T) {
+	t.Parallel()
+	if err := unix.Access("/dev/net/tun", unix.R_OK|unix.W_OK); err != nil {
+		lack(t, "/dev/net/tun", err)
+	}
+	h := newHostWithRealFirewall(t, Join{Isolation: "Full", KubeletPort: "10250"})
+	h.touch(t, "sys/class/net/eth1/device/uevent")
+	require.Equal(t, "2\n3\n4", h.inOffice(t, withNetworks+`start_cluster host 192.0.2.20; start_container
+plug_card hotspot eth1 10.42.0
+ip link set lo up; ip route add 203.0.113.2 dev lo
+ip tuntap add vpn mode tap; ip link set vpn up; ip route add 203.0.113.3 dev vpn
+nft 'table ip seen { set ports { type inet_service; flags dynamic; }
+  chain passed { type filter hook forward priority 300; meta l4proto udp add @ports { udp dport }; }; }'
+protect once
+at hotspot bash -c 'for to in 172.17.0.2/1 203.0.113.2/2 203.0.113.3/3 192.0.2.1/4; do echo >/dev/udp/$to; done'
+await sh -c 'nft list set ip seen ports | grep -w 4'
+nft list set ip seen ports | grep -ow '[1-4]' | sort`))
 }
