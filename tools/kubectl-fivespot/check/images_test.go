@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,7 +71,7 @@ func TestLoopbackImages_AreRefusedAndNamedInEveryField(t *testing.T) {
 	// By default, Kubernetes 1.34 drops image volumes.
 	var stored corev1.Pod
 	require.NoError(t, s.client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "volume-always"}, &stored))
-	if stored.Spec.Volumes[0].Image != nil {
+	if slices.ContainsFunc(stored.Spec.Volumes, func(v corev1.Volume) bool { return v.Image != nil }) {
 		want = append(want, "pod/volume-always", "pod/volume-ifnotpresent")
 	}
 	deniedIn := func(c assert.TestingT, namespace string) (names []string) {
