@@ -129,7 +129,7 @@ test-unit: ## Run the tests that need neither root nor a control plane; Go cache
 # Without root, the tests that lack one of these programs are skipped.
 .PHONY: test
 test: tmpdir controlplane ## Run the unit tests, scenarios, bats, and the main paths with a real control plane; the last line is the total
-	@hack/need.sh jq dash busybox dbus-daemon python3 systemd-analyze:systemd ip:iproute2 nft:nftables iptables ipset shellcheck setfacl:acl sysctl:procps || true
+	@hack/need.sh jq dash busybox dbus-daemon python3 systemd-analyze:systemd ip:iproute2 nft:nftables iptables ipset shellcheck setfacl:acl mkfs.btrfs:btrfs-progs sysctl:procps || true
 	@hack/quick.sh hack/test.sh quick
 
 .PHONY: test-slow
@@ -140,7 +140,7 @@ test-slow: tmpdir controlplane$(node) ## Run the tests that `make test` leaves o
 .PHONY: test-race
 test-race: tmpdir controlplane ## Run the tests of the agent and the controller, and the scenarios, with the race detector; needs gcc
 	@hack/need.sh gcc
-	@hack/need.sh dbus-daemon python3 ip:iproute2 setfacl:acl sysctl:procps || true
+	@hack/need.sh dbus-daemon python3 ip:iproute2 setfacl:acl mkfs.btrfs:btrfs-progs sysctl:procps || true
 	@hack/quick.sh hack/test.sh race
 
 .PHONY: test-demo

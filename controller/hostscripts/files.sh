@@ -257,10 +257,19 @@ empty_directories() {
   done
 }
 
+# recreate_directory MODE PATH fails if the path exists. A subvolume of Btrfs becomes one again.
+recreate_directory() {
+  if recorded subvolume | grep -qxF "${2#"$root"}" && system btrfs subvolume create "$2"; then
+    chmod "$1" "$2"
+  else
+    mkdir -m "$1" "$2"
+  fi
+} >/dev/null 2>&1
+
 # restore_directories creates the directories for k0s again that the host had before the join.
 restore_directories() {
   while read -r mode user path; do
-    if mkdir -m "$mode" "$path" 2>/dev/null; then
+    if recreate_directory "$mode" "$path"; then
       chown "$user" "$path"
     fi
   done <"$record/directories"

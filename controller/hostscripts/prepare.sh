@@ -46,6 +46,16 @@ reset_left_over() {
   rm -rf "$here/kept"
 }
 
+# create_subvolumes makes each new directory of k0s a subvolume if it is on Btrfs, and fails silently
+# elsewhere. Snapshots leave subvolumes out, and would otherwise keep the images of every loan.
+create_subvolumes() {
+  k0s_directories | while IFS= read -r path; do
+    if ! is_there "$root$path"; then
+      system btrfs subvolume create "$root$path"
+    fi
+  done
+} >/dev/null 2>&1
+
 install_units() {
   : >"$here/cgroup-flags"
   if [ ! -d "$root/run/systemd/system" ]; then
@@ -82,6 +92,7 @@ prepare_host() {
     rm -rf "$record"
     refuse "$WRITE_FAILED" "$record cannot be written"
   fi
+  create_subvolumes
   prepare_firewall || undo "$NO_NFTABLES" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or lower spec.hostIsolation to Files"
   install_units || undo "$WRITE_FAILED" "the systemd units cannot be installed in $units"
   place_files || undo "$WRITE_FAILED" "$file cannot be written, or the earlier one cannot be kept as $(aside "$file")"

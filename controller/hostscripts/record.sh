@@ -56,12 +56,22 @@ copy_scripts() {
   fi
 }
 
+# owners_subvolumes prints those directories of k0s that are subvolumes of Btrfs already.
+owners_subvolumes() {
+  k0s_directories | while IFS= read -r path; do
+    if system btrfs subvolume show "$root$path" >/dev/null 2>&1; then
+      printf '%s\n' "$path"
+    fi
+  done
+}
+
 # settings_of_loan prints the first lines of the file "data".
 settings_of_loan() {
   grep -E '^(cluster|owner|agent|command|argv|desk|token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download|skip-check) ' "$here/data"
   printf 'reserved %s\n' "$(cat "$here/reserved-memory")"
   printf 'hostname %s\n' "$(uname -n)"
   k0s_directories | sed 's/^/directory /'
+  owners_subvolumes | sed 's/^/subvolume /'
   if gets_own_network; then
     echo "network own"
   fi
