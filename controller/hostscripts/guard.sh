@@ -12,6 +12,7 @@ here=${0%/*} root=${2-} in_guard=true
 . "$here/node.sh"
 . "$here/profile.sh"
 . "$here/reclaim.sh"
+. "$here/meminfo.sh"
 . "$here/memory.sh"
 machine=$(recorded machine) has_owner=$(recorded owner) cleaned_by=$(recorded clean-up)
 

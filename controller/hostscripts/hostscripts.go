@@ -141,7 +141,7 @@ func JoinFiles(join Join) []File {
 func uploadedScripts() []string {
 	return []string{
 		"files.sh", "network.sh", "units.sh",
-		"guard.sh", "node.sh", "profile.sh", "reclaim.sh", "memory.sh",
+		"guard.sh", "node.sh", "profile.sh", "reclaim.sh", "meminfo.sh", "memory.sh",
 		"protect.sh", "resolver.sh", "nftables.sh",
 		"isolation.sh", "firewall.sh", "podnetwork.sh", "checks.sh", "record.sh", "place.sh", "prepare.sh",
 		"programs.sh", "desk.sh", "start.sh", "join.sh",

@@ -86,7 +86,7 @@ fi
 . "$here/isolation.sh"
 . "$here/firewall.sh"
 . "$here/podnetwork.sh"
-. "$here/memory.sh"
+. "$here/meminfo.sh"
 . "$here/checks.sh"
 . "$here/record.sh"
 . "$here/place.sh"

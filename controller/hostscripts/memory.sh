@@ -9,6 +9,8 @@
 
 # Seconds between two checks, and while there is plenty of memory.
 MEMORY_INTERVAL=0.25 PLENTY_INTERVAL=0.5
+# The kernel's own memory takes a program to measure, so that happens only in every eighth check.
+KERNEL_CHECKS=8
 # There is plenty if 1/8 of the memory and another 2 GiB are spare.
 PLENTY_DIVISOR=8 PLENTY_EXTRA=2097152
 # Memory is short if less than 1/16 of it is spare.
@@ -25,123 +27,27 @@ WAIT_PERCENT=20 WAIT_CHECKS=12
 # The end of the pods helps if they hold 1/32 of the memory.
 PODS_DIVISOR=32
 
-# are_numbers VALUE... reports whether all values are safe in arithmetic, where an error ends the shell.
-are_numbers() {
-  for number; do
-    case $number in '' | *[!0-9]* | 0?*) return 1 ;; esac
-  done
-}
-
-# order A B sets smaller and larger.
-order() {
-  smaller=$1 larger=$2
-  if [ "$1" -gt "$2" ]; then
-    smaller=$2 larger=$1
-  fi
-}
-
-# read_host sets total, available, host_allocated, which is the memory of programs and tmpfs, and
-# host_files. The kernel counts shared memory as a mapped file, but host_files does not.
-read_host() {
-  total='' available='' host_anon='' host_mapped='' host_shared=''
-  while read -r key amount _; do
-    case $key in
-      MemTotal:) total=$amount ;;
-      MemAvailable:) available=$amount ;;
-      AnonPages:) host_anon=$amount ;;
-      Mapped:) host_mapped=$amount ;;
-      Shmem:)
-        host_shared=$amount
-        break
-        ;;
-    esac
-  done <"$root/proc/meminfo"
-  are_numbers "$total" "$available" "$host_anon" "$host_mapped" "$host_shared" || return 1
-  host_allocated=$((host_anon + host_shared))
-  host_files=$((host_mapped - host_shared))
-}
-
-# read_zfs_cache sets zfs_cache to what ZFS gives back on demand, which the kernel does not count as
-# available.
-read_zfs_cache() {
-  zfs_cache=0 zfs_least='' zfs_size=''
-  if [ ! -e "$root/proc/spl/kstat/zfs/arcstats" ]; then
-    return 0
-  fi
-  while read -r key _ amount; do
-    case $key in
-      c_min) zfs_least=$amount ;;
-      size)
-        zfs_size=$amount
-        break
-        ;;
-    esac
-  done <"$root/proc/spl/kstat/zfs/arcstats"
-  are_numbers "$zfs_least" "$zfs_size" || return 1
-  order 0 $((zfs_size - zfs_least))
-  zfs_cache=$((larger / 1024))
-}
-
-# read_statistics CGROUP sets anon, mapped, shared, inactive, active and slab, in bytes. cgroup v1 does
-# not tell how much of its kernel memory is a cache.
-read_statistics() {
-  anon='' mapped='' shared='' inactive='' active='' slab=''
-  while read -r key amount; do
-    case $cgroup_version:$key in
-      2:anon | 1:total_rss) anon=$amount ;;
-      2:file_mapped | 1:total_mapped_file) mapped=$amount ;;
-      2:shmem | 1:total_shmem) shared=$amount ;;
-      2:inactive_file | 1:total_inactive_file) inactive=$amount ;;
-      2:active_file) active=$amount ;;
-      1:total_active_file) active=$amount slab=0 ;;
-      2:slab_reclaimable)
-        slab=$amount
-        break
-        ;;
-    esac
-  done <"$1/memory.stat"
-  are_numbers "$anon" "$mapped" "$shared" "$inactive" "$active" "$slab"
-}
-
-# read_cgroups CGROUP... adds up those that exist. held is their memory without caches, and
-# held_allocated and held_files are their parts of host_allocated and host_files.
-read_cgroups() {
-  held=0 held_allocated=0 held_files=0
-  for group; do
-    if [ ! -d "$group" ]; then
-      continue
-    fi
-    read -r usage_before <"$group/$usage_file" || return 1
-    read_statistics "$group" || return 1
-    read -r usage <"$group/$usage_file" || return 1
-    are_numbers "$usage_before" "$usage" || return 1
-    order "$usage_before" "$usage"
-    held=$((held + (larger - inactive - active - slab) / 1024))
-    held_allocated=$((held_allocated + (anon + shared) / 1024))
-    held_files=$((held_files + (mapped - shared) / 1024))
-  done
-}
-
-# read_reserve sets pods_cgroup, as the cgroupfs or the systemd driver names it, and reserve. It takes
-# the reserve from the kubelet's limit for all pods, which also follows flags and the worker profile.
-read_reserve() {
-  pods_cgroup=$cgroups/$cgroup_root.slice/$cgroup_root-kubepods.slice
-  if [ ! -d "$pods_cgroup" ]; then
-    pods_cgroup=$cgroups/$cgroup_root/kubepods
-  fi
-  read -r share <"$pods_cgroup/$limit_file" || return 1
-  if [ "$share" = max ]; then
-    share=$((total * 1024))
-  fi
-  are_numbers "$share" || return 1
-  reserve=$((total - share / 1024))
-}
-
-# measure_use sets owner_used, owner_files, cluster_files and spare. The kernel counts mapped files as
-# available however busy they are, so spare does not.
-measure_use() {
+# measure_kernel sets kernel_used to the memory outside the cluster that no program has allocated: that
+# of the kernel, huge pages, graphics drivers and VirtualBox.
+measure_kernel() {
   order "$available_before" "$available"
-  owner_used=$((total - larger - zfs_cache - held))
+  kernel_used=$((total - larger - free_lists - zfs_cache - held - last_allocated))
+}
+
+# measure_growth sets owner_allocated, and owner_growth to its increase since the last check.
+measure_growth() {
+  order "$allocated_before" "$host_allocated"
+  owner_allocated=$((smaller - held_allocated))
+  owner_growth=0
+  if [ "$checks" -gt 0 ]; then
+    owner_growth=$((owner_allocated - last_allocated))
+  fi
+  last_allocated=$((larger - held_allocated))
+}
+
+# measure_files sets owner_files, cluster_files and spare. The kernel counts mapped files as available
+# however busy they are, so spare does not.
+measure_files() {
   order "$files_before" "$host_files"
   order 0 $((smaller - held_files))
   owner_files=$larger
@@ -150,16 +56,7 @@ measure_use() {
   spare=$((available + zfs_cache - owner_files - cluster_files))
 }
 
-# measure_growth sets owner_growth to what the owner has allocated since the last check. It does not
-# use MemAvailable, which jumps when the kernel begins to reclaim.
-measure_growth() {
-  order "$allocated_before" "$host_allocated"
-  owner_growth=0
-  if [ -n "$last_allocated" ]; then
-    owner_growth=$((smaller - held_allocated - last_allocated))
-  fi
-  last_allocated=$((larger - held_allocated))
-}
+kernel_is_due() { [ $((checks % KERNEL_CHECKS)) = 0 ]; }
 
 # measure_memory fails if there is plenty of memory, or if a file cannot be read. Counters cannot be
 # read at one instant, so it reads the host before and after the cluster. Of two values, the one that
@@ -172,11 +69,18 @@ measure_memory() {
   fi
   pause=$MEMORY_INTERVAL available_before=$available allocated_before=$host_allocated files_before=$host_files
   read_reserve || return 1
+  if kernel_is_due; then
+    read_free_lists || return 1
+  fi
   read_zfs_cache || return 1
   read_cgroups "$cgroups/$cgroup_root" "$cgroups/$cgroup_root.slice" || return 1
   read_host || return 1
-  measure_use
   measure_growth
+  measure_files
+  if kernel_is_due; then
+    measure_kernel
+  fi
+  owner_used=$((kernel_used + owner_allocated))
 }
 
 # read_waiting CGROUP adds to waited and limit_hits if programs in a cgroup wait for memory.
@@ -240,9 +144,10 @@ pods_hold_enough() {
 # owner_needs_memory makes one check, and reports whether all three conditions hold.
 owner_needs_memory() {
   if ! measure_memory; then
-    last_allocated=''
+    checks=0 waiting_checks=0
     return 1
   fi
+  checks=$((checks + 1))
   count_waiting
   memory_is_short && owner_is_the_cause && pods_hold_enough
 } 2>/dev/null
@@ -265,7 +170,7 @@ can_watch_memory() {
 # watch_memory runs in a process of its own, until the loan ends. Without cgroup.kill, which needs
 # cgroup v2 and Linux 5.14, it leaves the kill to give_back.
 watch_memory() {
-  cgroup_root=$memory_slice last_allocated='' waited=0 limit_hits='' waiting_checks=0
+  cgroup_root=$memory_slice checks=0 waited=0 limit_hits='' waiting_checks=0
   until owner_needs_memory; do
     sleep "$pause" || return 0
     if [ ! -d "$record" ] || [ -e "$record/leaving" ]; then

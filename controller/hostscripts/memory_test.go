@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -81,6 +82,7 @@ func TestWatchMemory_CountsAllMemoryOfTheOwner(t *testing.T) {
 		"shared memory":           {busyBut(func(m *memory) { m.ownerShared = 2900 }), 1},
 		"mapped files":            {busyBut(func(m *memory) { m.owner, m.ownerFiles = 3*gib, 4900 }), 1},
 		"the code of programs":    {[]memory{near, near}, 0},
+		"memory of drivers":       {slices.Concat([]memory{busy()}, slices.Repeat(busyBut(func(m *memory) { m.drivers = 2900 }), 5)), 9},
 		"no reserve":              {busyBut(func(m *memory) { m.reserve, m.pods = 0, 26*gib }), 1},
 		"a VM with shared memory": {busyBut(func(m *memory) { m.ownerShared, m.pods = 14*gib, 4*gib }), 0},
 	})
@@ -89,21 +91,20 @@ func TestWatchMemory_CountsAllMemoryOfTheOwner(t *testing.T) {
 func TestWatchMemory_IgnoresWhatPodsCause(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
-		near := busy().with(func(m *memory) { m.owner, m.pods = 7*gib, 0 })
-		states := []memory{near}
-		for _, change := range []func(m *memory){
-			func(m *memory) { m.pods = 24 * gib },
-			func(m *memory) { m.pods, m.podCache = 20*gib, 4*gib },
-			func(m *memory) { m.pods, m.podSlabs = 20*gib, 4*gib },
-			func(m *memory) { m.podShared = 24 * gib },
-			func(m *memory) { m.podFiles = 24 * gib },
-			func(m *memory) { m.pods, m.k0s = 24*gib, gib },
-			func(m *memory) { m.pods, m.zfs = 20*gib, 4*gib },
+		near := busy().with(func(m *memory) { m.owner, m.pods = 7*gib, 19*gib })
+		for name, change := range map[string]func(m *memory){
+			"programs":     func(m *memory) { m.pods = 24 * gib },
+			"page cache":   func(m *memory) { m.pods, m.podCache = 20*gib, 4*gib },
+			"dentries":     func(m *memory) { m.pods, m.podSlabs = 20*gib, 4*gib },
+			"tmpfs":        func(m *memory) { m.podShared = 5 * gib },
+			"mapped files": func(m *memory) { m.podFiles = 5 * gib },
+			"k0s":          func(m *memory) { m.pods, m.k0s = 24*gib, gib },
+			"ZFS":          func(m *memory) { m.pods, m.zfs = 20*gib, 4*gib },
+			"freed pages":  func(m *memory) { m.pods, m.freeLists = 20*gib, 4*gib },
 		} {
-			states = append(states, near.with(change), near)
-		}
-		for _, l := range []layout{usualLayout(), {slice: "5spot.slice", v1: true, systemdDriver: true}} {
-			require.Zero(t, endsAt(t, path, l, states...), l)
+			for _, l := range []layout{usualLayout(), {slice: "5spot.slice", v1: true, systemdDriver: true}} {
+				require.Zero(t, endsAt(t, path, l, near.with(change), near, near.with(change)), name)
+			}
 		}
 	})
 }
@@ -173,7 +174,7 @@ func TestWatchMemory_TakesPodsWithoutLimitAsNoReserve(t *testing.T) {
 // The counters change in the middle of the second check, after the first read of /proc/meminfo.
 func TestWatchMemory_IgnoresPodsThatChangeDuringACheck(t *testing.T) {
 	t.Parallel()
-	const change = `read_zfs_cache() { zfs_cache=0; [ $check != 2 ] || cp -R "$root/during/." "$root"; }`
+	const change = `KERNEL_CHECKS=1; read_zfs_cache() { zfs_cache=0; [ $check != 2 ] || cp -R "$root/during/." "$root"; }`
 	l := usualLayout()
 	full := busy().with(func(m *memory) { m.owner = 7 * gib })
 	less := full.with(func(m *memory) { m.pods -= 900 })
@@ -199,7 +200,7 @@ func TestWatchMemory_KeepsLoanWhileAFileIsUnreadable(t *testing.T) {
 		good := needed().with(func(m *memory) { m.zfs = 1 }).files(l)
 		var checks []kernelFiles
 		for name, content := range good {
-			if !strings.ContainsAny(content, "02") {
+			if !strings.ContainsAny(content, "02") || name == "proc/zoneinfo" {
 				continue
 			}
 			for _, damaged := range []string{"", strings.NewReplacer("0", "x", "2", "x").Replace(content)} {
@@ -216,7 +217,7 @@ func TestWatchMemory_KeepsLoanWhileAFileIsMissing(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
 		l := usualLayout()
-		for _, missing := range []string{"meminfo", "/kubepods/", "kubepods.slice", "slice/memory.stat", "memory.current"} {
+		for _, missing := range []string{"meminfo", "/kubepods/", "kubepods.slice", "slice/memory.stat", "zoneinfo", "memory.current"} {
 			files := needed().files(l)
 			maps.DeleteFunc(files, func(name, _ string) bool { return strings.Contains(name, missing) })
 			require.Equal(t, 2, newHost(t, path).watchMemory(t, l, "", files, needed().files(l)), missing)

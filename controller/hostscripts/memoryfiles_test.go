@@ -20,7 +20,7 @@ type memory struct {
 	total, reserve                                int
 	owner, ownerFiles, ownerShared                int
 	pods, podFiles, podShared, podCache, podSlabs int
-	k0s, zfs                                      int
+	k0s, zfs, drivers, freeLists                  int
 	// waiter is a cgroup that has waited for so many seconds, and has hit its limit so many times.
 	waiter                         string
 	waitPercent, waited, limitHits int
@@ -72,10 +72,11 @@ func (f kernelFiles) addCgroup(l layout, group string, m memory) {
 // files returns what the kernel shows for m.
 func (m memory) files(l layout) kernelFiles {
 	shared := m.ownerShared + m.podShared
-	available := max(0, m.total-m.owner-m.pods-m.k0s-m.zfs-shared)
+	available := max(0, m.total-m.owner-m.pods-m.k0s-m.zfs-m.drivers-m.freeLists-shared)
 	f := kernelFiles{l.top() + "memory.stat": "", "proc/meminfo": fmt.Sprintf(
 		"MemTotal: %d kB\nMemFree: 0 kB\nMemAvailable: %d kB\nAnonPages: %d kB\nMapped: %d kB\nShmem: %d kB\nSlab: 0 kB\n",
 		m.total<<10, available<<10, (m.owner+m.pods+m.k0s)<<10, (m.ownerFiles+m.podFiles+shared)<<10, shared<<10)}
+	f["proc/zoneinfo"] = strings.Repeat(fmt.Sprintf("    cpu: 0\n      count: %d\n      high: 7\n", m.freeLists<<7), 2)
 	onlyPods := m
 	onlyPods.k0s = 0
 	f.addCgroup(l, l.pods(), onlyPods)
@@ -113,7 +114,7 @@ sleep && can_watch_memory && watch_memory`
 // number of the check that has ended the loan, or 0.
 func (h host) watchMemory(t *testing.T, l layout, setUp string, checks ...kernelFiles) int {
 	t.Helper()
-	h.write(t, "scripts", cleanUpCode()+code("memory.sh"))
+	h.write(t, "scripts", cleanUpCode()+code("meminfo.sh")+code("memory.sh"))
 	h.write(t, "var/lib/5spot-host/data", "slice "+l.slice+"\n")
 	require.NoError(t, os.Remove(filepath.Join(h.root, "proc/meminfo")))
 	for i, files := range checks {
