@@ -13,7 +13,8 @@ func TestStageFiles_GivesEachPathOneUpload(t *testing.T) {
 	for _, path := range []string{"/etc/a", ".docker/config.json", "/etc//a", "/etc/b\nisolation None"} {
 		files = append(files, map[string]any{"path": path})
 	}
-	require.Equal(t, []string{"/etc/a", ".docker/config.json"}, stageFiles(map[string]any{"files": files}))
+	paths, _ := stageFiles(map[string]any{"files": files})
+	require.Equal(t, []string{"/etc/a", ".docker/config.json"}, paths)
 	for i, upload := range []int{0, 1, 0} {
 		require.Equal(t, map[string]any{"path": hostscripts.StagedPath(upload)}, files[i])
 	}
