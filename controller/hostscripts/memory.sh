@@ -167,6 +167,18 @@ can_watch_memory() {
   fi
 }
 
+# pause_k0s keeps k0s from starting the kubelet again, and with it the pods, if the host is so slow
+# that give_back takes more than five seconds. systemd continues the process when it stops the service.
+pause_k0s() {
+  while read -r pid; do
+    comm=''
+    read -r comm <"$root/proc/$pid/comm"
+    if [ "$comm" = k0s ]; then
+      kill -STOP "$pid"
+    fi
+  done <"$cgroups/$cgroup_root/k0sworker.service/cgroup.procs"
+} 2>/dev/null
+
 # watch_memory runs in a process of its own, until the loan ends. Without cgroup.kill, which needs
 # cgroup v2 and Linux 5.14, it leaves the kill to give_back.
 watch_memory() {
@@ -177,6 +189,7 @@ watch_memory() {
       return 0
     fi
   done
+  pause_k0s
   if [ -e "$pods_cgroup/cgroup.kill" ]; then
     kill_kubelet
     kill_cgroup "$pods_cgroup"

@@ -237,6 +237,17 @@ give_back() { read -r killed <"${max%/*}/cgroup.kill"; printf '%s\n' "$killed" "
 	})
 }
 
+func TestWatchMemory_PausesOnlyK0s(t *testing.T) {
+	t.Parallel()
+	l := usualLayout()
+	files := needed().files(l)
+	files[l.top()+l.slice+"/k0sworker.service/cgroup.procs"] = "0\n9004711\n9004712\n"
+	files["proc/9004711/comm"], files["proc/9004712/comm"] = "iptables\n", "k0s\n"
+	h := newHost(t, os.Getenv("PATH"))
+	require.Equal(t, 1, h.watchMemory(t, l, `kill() { echo "$*" >>"$root/signals"; }`, files))
+	require.Equal(t, "-STOP 9004712\n", h.read(t, "signals"))
+}
+
 func TestWatchMemory_EndsWithTheLoan(t *testing.T) {
 	t.Parallel()
 	l := usualLayout()
