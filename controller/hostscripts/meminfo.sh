@@ -67,6 +67,18 @@ read_free_lists() {
   are_numbers "$free_lists"
 }
 
+# find_memory_controller sets its directory and the names of its files, for the functions below.
+find_memory_controller() {
+  cgroups=$root/sys/fs/cgroup
+  if [ -e "$cgroups/cgroup.controllers" ]; then
+    cgroup_version=2 usage_file=memory.current limit_file=memory.max
+    grep -qw memory "$cgroups/cgroup.controllers"
+  else
+    cgroup_version=1 usage_file=memory.usage_in_bytes limit_file=memory.limit_in_bytes cgroups=$cgroups/memory
+    [ -e "$cgroups/memory.stat" ]
+  fi
+}
+
 # read_statistics CGROUP sets anon, mapped, shared, inactive, active and slab, in bytes. cgroup v1 does
 # not tell how much of its kernel memory is a cache.
 read_statistics() {

@@ -17,6 +17,8 @@ PLENTY_DIVISOR=8 PLENTY_EXTRA=2097152
 SHORT_DIVISOR=16
 # The reserve is nearly used up if less than 1/32 of it is left.
 MARGIN_DIVISOR=32
+# The reserve also holds k0s. So for a reserve of 3 GiB or more, that margin is at least 256 MiB.
+K0S_MARGIN=262144 K0S_MARGIN_FROM=3145728
 # The owner grows fast if he would use up the reserve within this many checks.
 GROWTH_CHECKS=4
 # The owner's mapped files count if they exceed 1/8 of the memory. Less is the code of his programs,
@@ -124,7 +126,11 @@ reserve_is_nearly_used() {
   if [ "$owner_files" -gt $((total / MAPPED_DIVISOR)) ]; then
     in_use=$((in_use + owner_files))
   fi
-  [ "$in_use" -ge $((reserve - reserve / MARGIN_DIVISOR)) ]
+  margin=$((reserve / MARGIN_DIVISOR))
+  if [ "$reserve" -ge $K0S_MARGIN_FROM ] && [ $margin -lt $K0S_MARGIN ]; then
+    margin=$K0S_MARGIN
+  fi
+  [ "$in_use" -ge $((reserve - margin)) ]
 }
 
 owner_grows_fast() { [ $((owner_used + GROWTH_CHECKS * owner_growth)) -ge "$reserve" ]; }
@@ -153,19 +159,8 @@ owner_needs_memory() {
 } 2>/dev/null
 
 # can_watch_memory reports whether the cluster has the idle slice, which no server has, and the kernel
-# counts the memory of cgroups. It sets the paths for watch_memory.
-can_watch_memory() {
-  memory_slice=$(recorded slice) cgroups=$root/sys/fs/cgroup
-  if [ -z "$memory_slice" ]; then
-    return 1
-  elif [ -e "$cgroups/cgroup.controllers" ]; then
-    cgroup_version=2 usage_file=memory.current limit_file=memory.max
-    grep -qw memory "$cgroups/cgroup.controllers"
-  else
-    cgroup_version=1 usage_file=memory.usage_in_bytes limit_file=memory.limit_in_bytes cgroups=$cgroups/memory
-    [ -e "$cgroups/memory.stat" ]
-  fi
-}
+# counts the memory of cgroups.
+can_watch_memory() { [ -n "$(recorded slice)" ] && find_memory_controller; }
 
 # pause_k0s keeps k0s from starting the kubelet again, and with it the pods, if the host is so slow
 # that give_back takes more than five seconds. systemd continues the process when it stops the service.
@@ -182,7 +177,7 @@ pause_k0s() {
 # watch_memory runs in a process of its own, until the loan ends. Without cgroup.kill, which needs
 # cgroup v2 and Linux 5.14, it leaves the kill to give_back.
 watch_memory() {
-  cgroup_root=$memory_slice checks=0 waited=0 limit_hits='' waiting_checks=0
+  cgroup_root=$(recorded slice) checks=0 waited=0 limit_hits='' waiting_checks=0
   until owner_needs_memory; do
     sleep "$pause" || return 0
     if [ ! -d "$record" ] || [ -e "$record/leaving" ]; then

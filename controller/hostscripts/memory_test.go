@@ -78,6 +78,7 @@ func TestWatchMemory_CountsAllMemoryOfTheOwner(t *testing.T) {
 		"slow growth":             {near.growing(7850, 7880, 7910, 7940, 7970), 4},
 		"fast growth":             {near.growing(5*gib, 5*gib+500, 6*gib+100, 7*gib), 3},
 		"growth that is too fast": {near.growing(gib, 4*gib+512, 7*gib), 2},
+		"all that k0s leaves":     {busyBut(func(m *memory) { m.reserve, m.owner, m.pods = 4*gib, 4*gib-m.k0s, 28*gib }), 1},
 		"a little growth":         {near.growing(7000, 7100, 7200, 7200), 0},
 		"shared memory":           {busyBut(func(m *memory) { m.ownerShared = 2900 }), 1},
 		"mapped files":            {busyBut(func(m *memory) { m.owner, m.ownerFiles = 3*gib, 4900 }), 1},
