@@ -44,8 +44,8 @@ listen() {
 # shellcheck disable=SC2086 # one argument for each process
 stop_listening() {
   kill $listeners
-  wait $listeners 2>/dev/null
-}
+  wait $listeners
+} 2>/dev/null
 
 start_listening() {
   listeners=''
