@@ -166,9 +166,7 @@ func data(join Join, config reclaim.Config) string {
 	write("cluster", join.Cluster)
 	write("token", join.Token)
 	write("file", join.Files...)
-	for _, secret := range join.Secrets {
-		write("secret", strconv.Itoa(slices.Index(join.Files, secret)+1))
-	}
+	write("secret", secretNumbers(join)...)
 	write("uploaded", join.Uploaded...)
 	write("created", join.Created...)
 	write("overwritten", join.Overwritten)
@@ -190,6 +188,14 @@ func data(join Join, config reclaim.Config) string {
 	write("command", config.MatchCommands...)
 	write("argv", config.MatchArgvSubstrings...)
 	return b.String()
+}
+
+// secretNumbers returns the numbers of the uploads that are Join.Secrets.
+func secretNumbers(join Join) (numbers []string) {
+	for _, secret := range join.Secrets {
+		numbers = append(numbers, strconv.Itoa(slices.Index(join.Files, secret)+1))
+	}
+	return numbers
 }
 
 // switches returns the lines of data whose value is fixed.

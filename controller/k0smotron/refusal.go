@@ -67,9 +67,8 @@ func refusals() map[JoinRefusalReason]refusal {
 			"and saving them would open all ports. Upgrade iptables on the host, or set spec.hostNetworking to Dedicated. " +
 			"If the rules are never saved, annotate the ScheduledMachine with " + v1beta1.FirewallSavedAnnotation + "=never instead" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port, or kube-router's metrics port (8080 by default). " +
-			"For the kubelet, set --port in --kubelet-extra-args in spec.bootstrapSpec. " +
-			"For kube-router, set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. " +
-			"Or ask the host's owner to free the port" + seeJournal},
+			"For the kubelet, set --port in --kubelet-extra-args in spec.bootstrapSpec. For kube-router, " +
+			"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. Or ask the host's owner to free the port" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
 			"Check the address in spec.infrastructureSpec. If it is right, ask the host's owner, " +
 			"because that k0s may be in use, and a reset deletes all its data. See docs/on-call.md#another-k0s-on-the-host"},

@@ -47,21 +47,8 @@ func (r *Reconciler) deleteAbandonedMachine(ctx context.Context, s *scope) (wait
 // deleteOutdatedMachine deletes a Machine that has not joined and would join wrongly or never, so that
 // it is created again.
 func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait, error) {
-	var cause string
-	switch failed := s.joinFailure() != ""; {
-	case joinSpecChanged(s) && s.replaceable(ctx) && !mayHaveNode(ctx, s):
-		cause = "The spec has changed"
-	case failed && k0smotron.JoinCheckOutdated(s.sm, s.machine):
-		cause = "spec.killIfCommands has changed"
-	case failed && skipsMoreChecks(ctx, s):
-		cause = "A check of the host no longer applies"
-	case failed && podNetworkChanged(ctx, s):
-		cause = "The network of the child cluster has changed"
-	case failed && skipsDeclaredCheck(ctx, s):
-		cause = "The host's firewall must now be tested"
-	case failed && s.machineAge() > tokenLimit:
-		cause = "The join token is too old"
-	default:
+	cause := whyOutdated(ctx, s)
+	if cause == "" {
 		return wait{}, nil
 	}
 	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
@@ -69,6 +56,28 @@ func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait,
 	}
 	ctrl.LoggerFrom(ctx).Info("Creating the Machine again before its host has joined", "cause", cause)
 	return wait{message: cause + ", so the Machine is created again"}, capi.DeleteMachine(ctx, r.Client, key(s.sm), s.machine.GetUID())
+}
+
+// whyOutdated returns why a Machine that has not joined has to be created again, or "".
+func whyOutdated(ctx context.Context, s *scope) string {
+	switch {
+	case joinSpecChanged(s) && s.replaceable(ctx) && !mayHaveNode(ctx, s):
+		return "The spec has changed"
+	case s.joinFailure() == "":
+		return ""
+	case k0smotron.JoinCheckOutdated(s.sm, s.machine):
+		return "spec.killIfCommands has changed"
+	case skipsMoreChecks(ctx, s):
+		return "A check of the host no longer applies"
+	case podNetworkChanged(ctx, s):
+		return "The network of the child cluster has changed"
+	case skipsDeclaredCheck(ctx, s):
+		return "The host's firewall must now be tested"
+	case s.machineAge() > tokenLimit:
+		return "The join token is too old"
+	default:
+		return ""
+	}
 }
 
 // joinSpecChanged reports whether a new Machine would join in another way. A Machine without a record

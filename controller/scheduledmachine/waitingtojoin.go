@@ -67,6 +67,11 @@ func (r *Reconciler) createMachine(ctx context.Context, s *scope) (wait, error) 
 			return inUse, err
 		}
 	}
+	return r.createInTurn(ctx, s)
+}
+
+// createInTurn creates the objects for a host that is ready to join, once it has its turn.
+func (r *Reconciler) createInTurn(ctx context.Context, s *scope) (wait, error) {
 	if same, err := r.isUnchanged(ctx, s); err != nil || !same {
 		return wait{message: creatingMessage}, err
 	}
