@@ -4,33 +4,6 @@
 # skips CHECK reports whether the controller has found that a check does not apply to the cluster.
 skips() { values skip-check | grep -qxF "$1"; }
 
-# reserved_memory prints the memory that pods cannot use. The default covers what is in use, plus a
-# sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
-# not start at all. The status is 3 if the memory in use is the cause. Huge pages count twice: they
-# are in use, and the kubelet subtracts them from what remains.
-reserved_memory() {
-  read_zfs_cache
-  awk -v wanted="$(values reserve)" -v cache="$zfs_cache" '$1 == "MemTotal:" { total = $2 }
-    $1 == "Hugetlb:" { huge = $2 }
-    $1 == "MemAvailable:" { used = total - $2 - cache + total / 16 }
-    END {
-      size["Mi"] = 1024; size["Gi"] = 1024 * 1024; size["M"] = 1e6 / 1024; size["G"] = 1e9 / 1024; size["%"] = total / 100
-      number = unit = wanted
-      sub(/^[0-9.]*/, "", unit)
-      sub(/[^0-9.]*$/, "", number)
-      reserve = number * size[unit]
-      if (wanted == "") {
-        reserve = (total / 4 > 4 * size["Gi"]) ? total / 4 : 4 * size["Gi"]
-        if (reserve > total * 0.75) reserve = total * 0.75
-        if (reserve < huge + total / 16) reserve = huge + total / 16
-      }
-      if (total - huge - reserve < 256 * size["Mi"]) exit 1
-      if (wanted == "" && reserve < used) reserve = used
-      if (total - huge - reserve < 256 * size["Mi"]) exit 3
-      printf "%dMi\n", reserve / 1024
-    }' "$root/proc/meminfo"
-}
-
 # k0s_directories prints the directories that k0s reset will delete, without symbolic links.
 k0s_directories() {
   values k0s-directory | while IFS= read -r path; do
@@ -158,15 +131,4 @@ check_host() {
   if on_battery; then
     refuse "$ON_BATTERY" "it runs on battery"
   fi
-}
-
-reserve_memory() {
-  reserved_memory >"$here/reserved-memory"
-  status=$?
-  case $status in
-    0) return ;;
-    3) refuse "$MEMORY_IN_USE" "running programs leave pods less than 256Mi of memory; close some, or set spec.memoryReserve" ;;
-  esac
-  reserve=$(values reserve)
-  refuse "$RESERVE_TOO_LARGE" "spec.memoryReserve ${reserve:-by default} leaves pods less than 256Mi of its memory outside of huge pages; set a lower value, or reserve fewer huge pages"
 }

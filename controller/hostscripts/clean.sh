@@ -204,8 +204,9 @@ postpone_restore() {
 }
 
 # finish_restore LINES ends a clean-up. LINES names the files that it could not restore, each as
-# "AGE CHECKSUM PATH". With such files, it keeps the record and fails. Otherwise it deletes the record,
-# but only after the restored host is on the disks, so that a clean-up can follow any power cut.
+# "AGE CHECKSUM PATH". With such files, it keeps the record and fails. Otherwise it deletes the record.
+# It first writes the restored host to the disks, so that a clean-up can follow any power cut. A disk
+# that hangs does not block that: restore_copy has already checked each file whose backup is in the record.
 finish_restore() {
   rm -rf "$record/private"
   sync_changed_disks
@@ -220,7 +221,8 @@ finish_restore() {
 # firewall, whose rules keep the LAN from 127.0.0.1 while route_localnet is set.
 restore_host() {
   begin_restore || return 0
-  unrestored="" # restore_rest and restore_files put the lines for finish_restore here
+  # restore_rest and restore_files put the lines for finish_restore into this variable.
+  unrestored=""
   if [ -e "$record/unrestored" ]; then # a repetition would undo what the owner has changed since
     restore_rest || return 1
     finish_restore "$unrestored"
@@ -264,6 +266,7 @@ clean_up() (
     echo "This host is lent to $(recorded cluster), not to $cluster: nothing is removed" >&2
     return 0
   fi
+  # While only files remain to be restored, the k0s of this loan is gone, and any other is not ours.
   installed=true
   if ! read_unit || [ -z "$words" ] || [ -e "$record/unrestored" ]; then
     installed=false

@@ -86,7 +86,8 @@ read_unit() {
     esac
   done
   set +f
-  kubelet_dir=$root${kubelet_option:-$data_dir/kubelet} data_dir=$root$data_dir
+  kubelet_dir=$root${kubelet_option:-$data_dir/kubelet}
+  data_dir=$root$data_dir
   sandboxes=$data_dir/containerd/io.containerd.metadata.v1.bolt/meta.db
   cgroup_root=${cgroup_root:-$(profile | sed -n "s/^cgroupRoot: //p")}
   cgroup_root=${cgroup_root#/} cgroup_root=${cgroup_root%/}

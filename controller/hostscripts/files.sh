@@ -92,7 +92,10 @@ aside() { printf '%s\n' "${1%/*}/.${1##*/}.5spot"; }
 # it is not, a missing file may just be out of sight. /run/user is gone for good after a logout.
 is_on_its_disk() {
   case $1 in /run/user/*) return 0 ;; esac
-  ! is_new disks "any $1" || ! is_new disks "$(disk_of "$1") $1"
+  if [ ! -e "$record/disks" ]; then
+    return 0
+  fi
+  grep -qxF -e "any $1" -e "$(disk_of "$1") $1" "$record/disks"
 }
 
 # remove_new_file CHECKSUM PATH removes a file that the join has created, unless it has been edited.
@@ -242,16 +245,22 @@ remove_new() {
   done
 }
 
+# unmount_below DIRECTORY applies unmount_volumes to a directory of the record, as if k0s' unit named it.
+unmount_below() (
+  data_dir=$root$(recorded directory | head -n 1)
+  kubelet_option=$1
+  unmount_volumes
+)
+
 # empty_directories deletes what the user's commands or a failed k0s reset have left or mounted in the
 # directories of k0s. The join has found nothing else in them, and the next one would refuse.
 empty_directories() {
   recorded directory | while IFS= read -r path; do
-    data_dir=$root$(recorded directory | head -n 1) kubelet_option=$path kubelet_dir=$root$path
     if [ "$path" = /var/lib/kubelet ] && owner_has_kubernetes; then
       continue
     elif [ -e "$root/run/k0s/status.sock" ]; then
       continue
-    elif unmount_volumes; then
+    elif unmount_below "$path"; then
       rm -rf "$root$path" 2>/dev/null
     fi
   done

@@ -143,7 +143,8 @@ func uploadedScripts() []string {
 		"files.sh", "network.sh", "units.sh",
 		"guard.sh", "node.sh", "profile.sh", "reclaim.sh", "meminfo.sh", "memory.sh",
 		"protect.sh", "resolver.sh", "nftables.sh",
-		"isolation.sh", "firewall.sh", "podnetwork.sh", "checks.sh", "record.sh", "place.sh", "prepare.sh",
+		"isolation.sh", "firewall.sh", "podnetwork.sh", "checks.sh", "resources.sh",
+		"record.sh", "place.sh", "prepare.sh",
 		"programs.sh", "desk.sh", "start.sh", "join.sh",
 	}
 }

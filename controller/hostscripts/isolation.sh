@@ -144,23 +144,6 @@ install_namespace() {
   } >"$drop_ins/10-5spot-mounts.conf"
 }
 
-# install_runc_wrapper DIRECTORY makes the kernel kill pods first when memory runs out. containerd
-# searches /opt/containerd/bin before the programs of k0s, whatever its version. Critical and Guaranteed
-# pods (-997) stay behind the others, and sandboxes (-998), which use no memory, keep their score.
-install_runc_wrapper() {
-  mkdir -p "$1" || return 1
-  echo '#!/bin/sh' >"$1/runc" || return 1
-  chmod 700 "$1/runc" || return 1
-  cat >>"$1/runc"
-} <<'SCRIPT'
-scores='s/"oomScoreAdj":[0-9]+/"oomScoreAdj":1000/; s/"oomScoreAdj":-997/"oomScoreAdj":990/'
-for argument; do
-  case ${previous-} in --bundle) sed -i -E "$scores" "$argument/config.json" || exit ;; esac
-  previous=$argument
-done
-exec env PATH="${PATH#*:}" runc "$@"
-SCRIPT
-
 # is_hidden_file PATH also reports a file that a symbolic link leads into a hidden directory.
 is_hidden_file() {
   real=$(resolved "$(existing "$1")")
@@ -208,38 +191,12 @@ show_k0s_directories() {
 # directories of k0s and the user's files in them. /tmp has the sockets of X11 and ssh-agent.
 hide_files() {
   echo PrivateTmp=yes
-  printf '%s\n' "$hidden" | sed 's/$/:ro/; s/.* .*/"&"/; s/^/TemporaryFileSystem=/'
+  printf '%s\n' "$hidden" | while IFS= read -r directory; do
+    case $directory in
+      *" "*) printf 'TemporaryFileSystem="%s:ro"\n' "$directory" ;;
+      *) printf 'TemporaryFileSystem=%s:ro\n' "$directory" ;;
+    esac
+  done
   show_k0s_directories
   show_user_files
-}
-
-# host_of_url removes everything but the name or address from the URL on its input.
-host_of_url() { sed -n 's|^https://\([^/]*\).*|\1|p' | sed 's/:[0-9]*$//; s/[][]//g'; }
-
-# api_addresses prints the addresses of the API server in the join token. They are looked up now,
-# because after a boot the name server may be behind a VPN that is not yet connected.
-api_addresses() {
-  server_in "$(values token)" | host_of_url | while read -r name; do
-    printf '%s\n' "$name"
-    system getent ahosts "$name"
-  done | awk '$1 ~ /^[0-9.]+$/ || $1 ~ /^[0-9a-f]*:[0-9a-f:]+$/ { print $1 }' | sort -u
-} 2>/dev/null
-
-# prepare_firewall fails if the host cannot load the rules of protect.sh. Before Linux 5.5 they would
-# match nothing.
-prepare_firewall() {
-  if [ "$isolation" != Full ]; then
-    return 0
-  fi
-  case $(uname -r) in [2-4].* | 5.[0-4].*) return 1 ;; esac
-  sh "$record/protect.sh" check "$root"
-}
-
-# eviction_flags makes the kubelet evict pods when half of the disk space that is free now is used.
-# The threshold is a soft one, which leaves the hard ones of k0s and of a worker profile in force.
-eviction_flags() {
-  if hides_files; then
-    df -Pk "$(existing "$(k0s_directories | head -n 1)")" |
-      awk 'NR == 2 && $4 > 0 { printf "--eviction-soft=nodefs.available<%dMi --eviction-soft-grace-period=nodefs.available=0s\n", $4 / 2048 }'
-  fi
 }

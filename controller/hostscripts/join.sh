@@ -88,6 +88,7 @@ fi
 . "$here/podnetwork.sh"
 . "$here/meminfo.sh"
 . "$here/checks.sh"
+. "$here/resources.sh"
 . "$here/record.sh"
 . "$here/place.sh"
 . "$here/prepare.sh"

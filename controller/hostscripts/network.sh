@@ -85,22 +85,34 @@ undo_rules() {
   awk -v containers="$record/containers" -v shared="$shared" \
     -v had_ports="$(grep -s CNI-HOSTPORT-DNAT "$record/nftables" | head -n 1)" '
     function clusters(chain) {
-      return (chain in of_pod) || (!shared && chain ~ /^(KUBE-|cali-)/) || (!had_ports && !others && chain ~ /^CNI-HOSTPORT-/)
+      if (chain in of_pod) return 1
+      if (chain ~ /^(KUBE-|cali-)/) return !shared
+      return chain ~ /^CNI-HOSTPORT-/ && !had_ports && !others
     }
     function commit(  i) {
-      for (i = 1; i <= rules; i++) if (!clusters(from[i]) && (clusters(to[i]) || marked[i])) undo = undo "-D" substr(rule[i], 3) "\n"
+      for (i = 1; i <= rules; i++) {
+        if (clusters(from[i])) continue
+        if (clusters(to[i]) || marked[i]) undo = undo "-D" substr(rule[i], 3) "\n"
+      }
       for (i = 1; i <= chains; i++) if (clusters(name[i])) undo = undo "-F " name[i] "\n"
       for (i = 1; i <= chains; i++) if (clusters(name[i])) undo = undo "-X " name[i] "\n"
       if (undo != "") printf "%s\n%sCOMMIT\n", table, undo
     }
     BEGIN { while ((getline id <containers) > 0) known[id] }
-    /^\*/ { table = $0; rules = chains = others = 0; undo = "" }
+    /^\*/ {
+      table = $0
+      rules = chains = others = 0
+      undo = ""
+    }
     /^:/ { name[++chains] = substr($1, 2) }
     /^-A / {
-      rule[++rules] = $0; from[rules] = $2; to[rules] = ($(NF - 1) ~ /^-[jg]$/) ? $NF : ""
+      rule[++rules] = $0
+      from[rules] = $2
+      to[rules] = ($(NF - 1) ~ /^-[jg]$/) ? $NF : ""
       marked[rules] = !shared && $0 ~ /--match-set (inet6:)?kube-router-|--comment "(cali:|allow (outbound traffic from pods|inbound traffic to pods|outbound node port traffic on)|rule to explicitly ACCEPT traffic that comply)/
       id = match($0, /id: \\"/) ? substr($0, RSTART + RLENGTH, 64) : ""
-      if ((id in known) && $NF ~ /^CNI-/) of_pod[$NF] = 1; else if ($2 == "CNI-HOSTPORT-DNAT") others = 1
+      if ((id in known) && $NF ~ /^CNI-/) of_pod[$NF] = 1
+      else if ($2 == "CNI-HOSTPORT-DNAT") others = 1
     }
     /^COMMIT/ { commit() }'
 }

@@ -77,6 +77,28 @@ install_units() {
   flush "$record/data" "$record"/private/opt/containerd/bin/* "$drop_ins"/* "$units"/*.slice "$units"/5spot-*.service
 }
 
+# host_of_url removes everything but the name or address from the URL on its input.
+host_of_url() { sed -n 's|^https://\([^/]*\).*|\1|p' | sed 's/:[0-9]*$//; s/[][]//g'; }
+
+# api_addresses prints the addresses of the API server in the join token. They are looked up now,
+# because after a boot the name server may be behind a VPN that is not yet connected.
+api_addresses() {
+  server_in "$(values token)" | host_of_url | while read -r name; do
+    printf '%s\n' "$name"
+    system getent ahosts "$name"
+  done | awk '$1 ~ /^[0-9.]+$/ || $1 ~ /^[0-9a-f]*:[0-9a-f:]+$/ { print $1 }' | sort -u
+} 2>/dev/null
+
+# prepare_firewall fails if the host cannot load the rules of protect.sh. Before Linux 5.5 they would
+# match nothing.
+prepare_firewall() {
+  if [ "$isolation" != Full ]; then
+    return 0
+  fi
+  case $(uname -r) in [2-4].* | 5.[0-4].*) return 1 ;; esac
+  sh "$record/protect.sh" check "$root"
+}
+
 # undo STATUS TEXT refuses after the host has been changed.
 undo() {
   clean_up

@@ -1,0 +1,67 @@
+# shellcheck shell=sh disable=SC2154
+# The functions of join.sh that keep memory and disk space for the owner. They write only to the uploads
+# and the record.
+
+# reserved_memory prints the memory that pods cannot use. The default covers what is in use, plus a
+# sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
+# not start at all. The status is 3 if the memory in use is the cause. Huge pages count twice: they
+# are in use, and the kubelet subtracts them from what remains.
+reserved_memory() {
+  read_zfs_cache
+  awk -v wanted="$(values reserve)" -v cache="$zfs_cache" '$1 == "MemTotal:" { total = $2 }
+    $1 == "Hugetlb:" { huge = $2 }
+    $1 == "MemAvailable:" { used = total - $2 - cache + total / 16 }
+    END {
+      size["Mi"] = 1024; size["Gi"] = 1024 * 1024; size["M"] = 1e6 / 1024; size["G"] = 1e9 / 1024; size["%"] = total / 100
+      number = unit = wanted
+      sub(/^[0-9.]*/, "", unit)
+      sub(/[^0-9.]*$/, "", number)
+      reserve = number * size[unit]
+      if (wanted == "") {
+        reserve = (total / 4 > 4 * size["Gi"]) ? total / 4 : 4 * size["Gi"]
+        if (reserve > total * 0.75) reserve = total * 0.75
+        if (reserve < huge + total / 16) reserve = huge + total / 16
+      }
+      if (total - huge - reserve < 256 * size["Mi"]) exit 1
+      if (wanted == "" && reserve < used) reserve = used
+      if (total - huge - reserve < 256 * size["Mi"]) exit 3
+      printf "%dMi\n", reserve / 1024
+    }' "$root/proc/meminfo"
+}
+
+reserve_memory() {
+  reserved_memory >"$here/reserved-memory"
+  status=$?
+  case $status in
+    0) return ;;
+    3) refuse "$MEMORY_IN_USE" "running programs leave pods less than 256Mi of memory; close some, or set spec.memoryReserve" ;;
+  esac
+  reserve=$(values reserve)
+  refuse "$RESERVE_TOO_LARGE" "spec.memoryReserve ${reserve:-by default} leaves pods less than 256Mi of its memory outside of huge pages; set a lower value, or reserve fewer huge pages"
+}
+
+# install_runc_wrapper DIRECTORY makes the kernel kill pods first when memory runs out. containerd
+# searches /opt/containerd/bin before the programs of k0s, whatever its version. Critical and Guaranteed
+# pods (-997) stay behind the others, and sandboxes (-998), which use no memory, keep their score.
+install_runc_wrapper() {
+  mkdir -p "$1" || return 1
+  echo '#!/bin/sh' >"$1/runc" || return 1
+  chmod 700 "$1/runc" || return 1
+  cat >>"$1/runc"
+} <<'SCRIPT'
+scores='s/"oomScoreAdj":[0-9]+/"oomScoreAdj":1000/; s/"oomScoreAdj":-997/"oomScoreAdj":990/'
+for argument; do
+  case ${previous-} in --bundle) sed -i -E "$scores" "$argument/config.json" || exit ;; esac
+  previous=$argument
+done
+exec env PATH="${PATH#*:}" runc "$@"
+SCRIPT
+
+# eviction_flags makes the kubelet evict pods when half of the disk space that is free now is used.
+# The threshold is a soft one, which leaves the hard ones of k0s and of a worker profile in force.
+eviction_flags() {
+  if hides_files; then
+    df -Pk "$(existing "$(k0s_directories | head -n 1)")" |
+      awk 'NR == 2 && $4 > 0 { printf "--eviction-soft=nodefs.available<%dMi --eviction-soft-grace-period=nodefs.available=0s\n", $4 / 2048 }'
+  fi
+}
