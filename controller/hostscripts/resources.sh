@@ -6,12 +6,19 @@
 # sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
 # not start at all. The status is 3 if the memory in use is the cause. Huge pages count twice: they
 # are in use, and the kubelet subtracts them from what remains.
+#
+# With idle priority, memory.sh counts mapped files as in use once they exceed an eighth of the memory.
+# They count here from a sixteenth, so that an owner who does not grow stays within the default.
 reserved_memory() {
   read_zfs_cache
-  awk -v wanted="$(values reserve)" -v cache="$zfs_cache" '$1 == "MemTotal:" { total = $2 }
+  awk -v wanted="$(values reserve)" -v cache="$zfs_cache" -v idle="$(values priority)" '
+    $1 == "MemTotal:" { total = $2 }
+    $1 == "Mapped:" { mapped += $2 }
+    $1 == "Shmem:" { mapped -= $2 }
     $1 == "Hugetlb:" { huge = $2 }
     $1 == "MemAvailable:" { used = total - $2 - cache + total / 16 }
     END {
+      if (idle != "" && mapped > total / 16) used += mapped
       size["Mi"] = 1024; size["Gi"] = 1024 * 1024; size["M"] = 1e6 / 1024; size["G"] = 1e9 / 1024; size["%"] = total / 100
       number = unit = wanted
       sub(/^[0-9.]*/, "", unit)

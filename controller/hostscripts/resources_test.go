@@ -54,6 +54,25 @@ func TestJoin_CountsCacheOfZFSAsAvailable(t *testing.T) {
 	require.Equal(t, "22528Mi", h.expand(t, ReservedMemory), "48 GiB in use, less 30 of the cache, plus a sixteenth")
 }
 
+// Otherwise the guard would find a sleeping owner over his reserve, and pods alone could end the loan.
+func TestJoin_DefaultReserveCoversManyMappedFiles(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		mapped, want string
+		idle         bool
+	}{
+		"few":             {"2097152", "7168Mi", true},
+		"many":            {"3145728", "9216Mi", true},
+		"normal priority": {"3145728", "7168Mi", false},
+	} {
+		h := newHost(t, os.Getenv("PATH"))
+		h.write(t, "proc/meminfo", "MemTotal: 16777216 kB\nMemAvailable: 10485760 kB\nMapped: "+test.mapped+" kB\nShmem: 1048576 kB\n")
+		status, output := h.joinAs(t, Join{Idle: test.idle})
+		require.Zero(t, status, output)
+		require.Equal(t, test.want, h.expand(t, ReservedMemory), name)
+	}
+}
+
 func TestJoin_LeavesProcessIDsToOwner(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
