@@ -115,7 +115,7 @@ func (n PodNetwork) gap() *Gap {
 		return needsRouter(otherPlugin, ciliumWayOut)
 	case n.Plugin == k0smotron.PluginUnknown:
 		return needsRouter(otherPlugin, fmt.Sprintf("if that DaemonSet only chains itself behind kube-router, "+
-			"run `kubectl -n %s annotate --overwrite daemonset %s %s=true --kubeconfig CHILD` in the child cluster; otherwise %s",
+			"run `kubectl -n %s annotate --overwrite daemonset %s %s=true --field-manager=5spot --kubeconfig CHILD` in the child cluster; otherwise %s",
 			n.DaemonSet.Namespace, n.DaemonSet.Name, v1beta1.NetworkAddOnAnnotation, waysOut))
 	case n.Plugin != "":
 		return needsRouter(otherPlugin, waysOut)

@@ -83,7 +83,7 @@ func TestPodNetwork_AnUnknownAddOnIsNamedAndCanBeDeclared(t *testing.T) {
 		first, second := d.runNetworkWriter("mirror", "example/mirror"), d.runNetworkWriter("shaper", "example/shaper")
 		d.declareAddOn(first, "false")
 		d.add("").awaitKeptOut(v1beta1.ReasonNoIsolation,
-			"kubectl -n kube-system annotate --overwrite daemonset mirror 5spot.finos.org/network-add-on=true --kubeconfig CHILD")
+			"kubectl -n kube-system annotate --overwrite daemonset mirror 5spot.finos.org/network-add-on=true --field-manager=5spot --kubeconfig CHILD")
 		d.declareAddOn(first, "true")
 		d.awaitKeptOut(v1beta1.ReasonNoIsolation, "(kube-system/shaper)")
 		d.declareAddOn(second, "true")
