@@ -126,15 +126,18 @@ controlplane-node: ## Provide kubelet, kube-controller-manager and kube-schedule
 test-unit: ## Run the tests that need neither root nor a control plane; Go caches the results of unchanged packages
 	hack/quick.sh go test -short -vet=off $$(go list ./... | grep -vE '/test/(integration|e2e)(/|$$)')
 
-# Without root, the tests that lack one of these programs are skipped.
-.PHONY: test
-test: tmpdir controlplane ## Run the unit tests, scenarios, bats, and the main paths with a real control plane; the last line is the total
+# Without root, the tests that lack one of these programs are skipped. test-slow needs them too,
+# because it finds its tests in a short run of their packages.
+.PHONY: test-programs
+test-programs:
 	@hack/need.sh jq dash busybox dbus-daemon python3 systemd-analyze:systemd ip:iproute2 nft:nftables iptables ipset shellcheck setfacl:acl mkfs.btrfs:btrfs-progs sysctl:procps || true
+
+.PHONY: test
+test: tmpdir controlplane test-programs ## Run the unit tests, scenarios, bats, and the main paths with a real control plane; the last line is the total
 	@hack/quick.sh hack/test.sh quick
 
 .PHONY: test-slow
-test-slow: tmpdir controlplane$(node) ## Run the tests that `make test` leaves out: real nodes, upgrades, Helm; needs root
-	@hack/need.sh ip:iproute2 sysctl:procps || true
+test-slow: tmpdir controlplane$(node) test-programs ## Run the tests that `make test` leaves out: real nodes, upgrades, Helm; needs root
 	@hack/quick.sh hack/test.sh slow
 
 .PHONY: test-race
