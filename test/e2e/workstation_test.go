@@ -36,7 +36,7 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 		{"pods reach the LAN but no file or network of the owner", (*environment).isIsolated},
 		{"the owner's networks and settings work as before", (*environment).keepsTheOwnersNetworks},
 		{"a pod that allocates all memory is ended", (*environment).keepsTheOwnersMemory},
-		{"the kernel kills a critical pod when the owner needs its memory", (*environment).killsAPodFirst},
+		{"the kernel kills a critical pod when the owner is faster than the guard", (*environment).killsAPodFirst},
 		{"unlocking leaves it and a mounted volume as they were", func(s *environment) {
 			s.onHost("sh", "-c", "mkdir /var/lib/k0s/kubelet/volume && mount --no-mtab --bind /srv/volume /var/lib/k0s/kubelet/volume")
 			s.onHost("systemctl", "stop", "ide") // only the marker is left to reclaim the machine
@@ -132,6 +132,7 @@ func (s *environment) keepsTheOwnersMemory() {
 }
 
 // killsAPodFirst lets the owner allocate 200 MiB more than is available, beside a pod with 600 MiB.
+// The guard would end the loan first, so it is frozen, as if the owner had been faster.
 func (s *environment) killsAPodFirst() {
 	s.applyShellPod("holder", "dd if=/dev/zero bs=600M iflag=fullblock | { head -c1 >/dev/null; echo full; sleep infinity; }")
 	s.await("the pod has its memory", func() bool {
@@ -142,8 +143,10 @@ func (s *environment) killsAPodFirst() {
 		return s.onHost("sh", "-c", "pgrep -x 'kubelet|containerd'; systemctl show -p MainPID large 5spot-guard")
 	}
 	before := survivors()
+	s.onHost("systemctl", "freeze", "5spot-guard")
 	s.onHost("choom", "-n", "200", "--", "sh", "-c",
 		`dd if=/dev/zero of=/dev/null count=1 iflag=fullblock bs=$(awk '/^MemAvailable/ { print $2 + 204800 }' /proc/meminfo)K`)
+	s.onHost("systemctl", "thaw", "5spot-guard")
 	kills := s.onHost("dmesg", "--level=err")
 	require.Regexp(s, `Out of memory: Killed process \d+ \(dd\).* oom_score_adj:990`, kills)
 	require.NotRegexp(s, `oom_score_adj:(-|0|1\b|200)`, kills, "a process outside the pods")
