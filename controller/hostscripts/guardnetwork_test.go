@@ -27,10 +27,7 @@ func withTwoNetworks(t *testing.T, path, pid, fromHost string) *host {
 
 func TestGuard_KeepsLoanWhileOnlyDedicatedIPReachesAPIServer(t *testing.T) {
 	t.Parallel()
-	onEachShell(t, func(t *testing.T, path string) {
-		if newHost(t, path).prefersApplets(t) {
-			t.Skip("this shell runs its own tools, so the test cannot replace them")
-		}
+	onShells(t, shellsWithReplaceableTools(t), func(t *testing.T, path string) {
 		for _, curl := range []string{"exec api-server", "exit 127"} {
 			h := withTwoNetworks(t, path, "4711", "")
 			h.program(t, "curl", curl)

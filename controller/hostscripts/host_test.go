@@ -2,6 +2,7 @@ package hostscripts
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -49,10 +50,22 @@ func shells(t *testing.T) map[string]string {
 	return paths
 }
 
+// shellsWithReplaceableTools leaves out a shell that would ignore a test's programs.
+func shellsWithReplaceableTools(t *testing.T) map[string]string {
+	t.Helper()
+	paths := shells(t)
+	maps.DeleteFunc(paths, func(_, path string) bool { return newHost(t, path).prefersApplets(t) })
+	return paths
+}
+
 // onEachShell is for behaviour that depends on the shell or its tools, and for one run through each
 // script. Tests of further decisions use the sh of this machine.
 func onEachShell(t *testing.T, run func(t *testing.T, path string)) {
-	for shell, path := range shells(t) {
+	onShells(t, shells(t), run)
+}
+
+func onShells(t *testing.T, paths map[string]string, run func(t *testing.T, path string)) {
+	for shell, path := range paths {
 		t.Run(shell, func(t *testing.T) {
 			t.Parallel()
 			run(t, path)

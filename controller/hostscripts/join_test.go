@@ -51,10 +51,7 @@ func (h host) runs(t *testing.T, comm string, argv ...string) {
 
 func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
 	t.Parallel()
-	onEachShell(t, func(t *testing.T, path string) {
-		if newHost(t, path).prefersApplets(t) {
-			t.Skip("this shell runs its own tools, so the test cannot replace them")
-		}
+	onShells(t, shellsWithReplaceableTools(t), func(t *testing.T, path string) {
 		for name, test := range map[string]struct {
 			prepare func(h *host)
 			status  int
@@ -161,10 +158,9 @@ func TestJoin_RefusesIfK0sCannotBeReset(t *testing.T) {
 // The shells that k0smotron starts must not prevent the join, whatever killIfCommands contains.
 func TestJoin_IgnoresItsOwnProcesses(t *testing.T) {
 	t.Parallel()
-	onEachShell(t, func(t *testing.T, path string) {
-		if strings.HasSuffix(t.Name(), "busybox") {
-			t.Skip("BusyBox's timeout has a child process with the same arguments, which is no ancestor of the script")
-		}
+	paths := shells(t)
+	delete(paths, "busybox") // its timeout has a child process with the same arguments, which is no ancestor of the script
+	onShells(t, paths, func(t *testing.T, path string) {
 		h := newHost(t, path)
 		require.NoError(t, os.RemoveAll(filepath.Join(h.root, "proc")))
 		require.NoError(t, os.Symlink("/proc", filepath.Join(h.root, "proc")))
