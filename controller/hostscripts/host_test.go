@@ -50,7 +50,8 @@ func shells(t *testing.T) map[string]string {
 	return paths
 }
 
-// shellsWithReplaceableTools leaves out a shell that would ignore a test's programs.
+// shellsWithReplaceableTools is for tests that put a fake tool, such as sed, on PATH. It leaves out
+// a static BusyBox, which would run its built-in tool instead.
 func shellsWithReplaceableTools(t *testing.T) map[string]string {
 	t.Helper()
 	paths := shells(t)

@@ -159,7 +159,9 @@ func TestJoin_RefusesIfK0sCannotBeReset(t *testing.T) {
 func TestJoin_IgnoresItsOwnProcesses(t *testing.T) {
 	t.Parallel()
 	paths := shells(t)
-	delete(paths, "busybox") // its timeout has a child process with the same arguments, which is no ancestor of the script
+	// The script ignores only itself and its ancestors. BusyBox's timeout forks another process with
+	// the same arguments, which would match.
+	delete(paths, "busybox")
 	onShells(t, paths, func(t *testing.T, path string) {
 		h := newHost(t, path)
 		require.NoError(t, os.RemoveAll(filepath.Join(h.root, "proc")))
