@@ -32,8 +32,8 @@ else
 fi
 hack/need.sh jq
 
-# Programs and images are built with the toolchain of tools/release, whatever version the developer
-# has.
+# Programs, images and the release's tools are built with the toolchain of tools/release, whatever
+# version the developer has.
 toolchain=$(sed -n 's/^toolchain //p' tools/release/go.mod)
 SOURCE_DATE_EPOCH=$(git log -1 --no-show-signature --format=%ct)
 export SOURCE_DATE_EPOCH
@@ -42,7 +42,7 @@ vulndb=golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-tool() { hack/quick.sh go tool -modfile=tools/release/go.mod "$@"; }
+tool() { GOTOOLCHAIN=$toolchain hack/quick.sh go tool -modfile=tools/release/go.mod "$@"; }
 date=$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)
 
 # archive ARCHITECTURE creates an archive for hosts that the DaemonSet does not manage.

@@ -20,7 +20,9 @@ release=$(realpath "${1:-bin/release}")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-hack/quick.sh go tool -modfile=tools/release/go.mod cosign verify-blob --key "${COSIGN_PUBLIC_KEY:-$release/cosign.pub}" --insecure-ignore-tlog \
+toolchain=$(sed -n 's/^toolchain //p' tools/release/go.mod)
+GOTOOLCHAIN=$toolchain hack/quick.sh go tool -modfile=tools/release/go.mod cosign verify-blob \
+  --key "${COSIGN_PUBLIC_KEY:-$release/cosign.pub}" --insecure-ignore-tlog \
   --bundle "$release/SHA256SUMS.sigstore.json" "$release/SHA256SUMS" 2>"$work/log" ||
   die "the signature of SHA256SUMS is missing or wrong: $(tail -n 1 "$work/log")"
 cd "$release"

@@ -34,7 +34,7 @@ jobs:
       matrix:
         include:
           - kubernetes: "1.34"
-            go-version: "1.26.x"
+            go-version: "1.27.x"
           - kubernetes: "1.37"
             go-version-file: tools/release/go.mod # its toolchain builds the releases
     env:

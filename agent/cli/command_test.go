@@ -234,17 +234,16 @@ func TestLogger_WritesJournalPriorities(t *testing.T) {
 		want   string
 	}{
 		{"text", slog.LevelInfo, "<6>level=INFO msg=hello comm=\"\\xff\\n\"\n"},
-		{"json", slog.LevelInfo, `<6>{"level":"INFO","msg":"hello","comm":"\ufffd\n"}` + "\n"},
+		{"json", slog.LevelInfo, `<6>{"level":"INFO","msg":"hello","comm":"` + "\ufffd" + `\n"}` + "\n"},
 		{"text", slog.LevelWarn, "<4>level=WARN msg=hello comm=\"\\xff\\n\"\n"},
-		{"json", slog.LevelError, `<3>{"level":"ERROR","msg":"hello","comm":"\ufffd\n"}` + "\n"},
+		{"json", slog.LevelError, `<3>{"level":"ERROR","msg":"hello","comm":"` + "\ufffd" + `\n"}` + "\n"},
 	} {
 		h := newHost(t)
 		h.env.Journal = true
 		log, err := logOptions{format: tt.format}.logger(h.env)
 		require.NoError(t, err)
 		log.Log(t.Context(), tt.level, "hello", "comm", "\xff\n")
-		// In JSON, Go 1.26 escapes the replacement character, and Go 1.27 does not.
-		require.Equal(t, tt.want, strings.ReplaceAll(h.err.String(), "\ufffd", `\ufffd`))
+		require.Equal(t, tt.want, h.err.String())
 	}
 	var out bytes.Buffer
 	log, err := logOptions{format: "text"}.logger(Env{Err: io.Writer(&out), Getenv: func(string) string { return "" }})

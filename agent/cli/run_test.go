@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// signaled returns a context like that of signal.NotifyContext after SIGTERM. In Go 1.26.0, its cause
-// is not context.Canceled.
+// signaled returns a context that has ended with a cause of its own, as after SIGTERM.
 func signaled(t *testing.T) context.Context {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("terminated signal received"))

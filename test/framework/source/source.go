@@ -39,7 +39,7 @@ func Checkout(t *testing.T, commit string) Tree {
 		stop("needs the git history (commit %s), which a source archive or shallow clone lacks", commit)
 	}
 	tree.Run(t, "tar", "--extract", "--file=source.tar")
-	edit := []string{"mod", "edit"}
+	edit := []string{"mod", "edit", "-go=" + current.Run(t, "go", "list", "-m", "-f={{.GoVersion}}")}
 	for _, m := range regexp.MustCompile(`(?m)^\t(\S+) (v\S+)`).FindAllStringSubmatch(current.Read(t, "go.mod"), -1) {
 		edit = append(edit, "-require="+m[1]+"@"+m[2])
 	}

@@ -119,8 +119,8 @@ func CanonicalWithDot(address string) string {
 func splitAddress(f map[string]string) error {
 	whole, parts := f[Address], map[string]string{}
 	f[Address] = strings.TrimPrefix(whole, "ssh://")
-	if at := strings.LastIndex(f[Address], "@"); at >= 0 {
-		parts[User], f[Address] = f[Address][:at], f[Address][at+1:]
+	if user, address, found := strings.CutLast(f[Address], "@"); found {
+		parts[User], f[Address] = user, address
 	}
 	if host, port, err := net.SplitHostPort(f[Address]); err == nil {
 		f[Address], parts[Port] = host, port
