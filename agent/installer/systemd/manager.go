@@ -56,23 +56,23 @@ func (s *Systemd) About(ctx context.Context) (About, error) {
 		return About{}, fmt.Errorf("%w (%w)", ErrNotBooted, err)
 	}
 	var a About
-	err := s.talk(ctx, callTimeout, "reading systemd's version", func(_ context.Context, c *sdbus.Conn) error {
-		version, err := property(c, "Version")
+	err := s.talk(ctx, callTimeout, "reading systemd's version", func(ctx context.Context, c *sdbus.Conn) error {
+		version, err := property(ctx, c, "Version")
 		if err != nil {
 			return err
 		}
 		if a.Version, err = parseVersion(version); err != nil {
 			return err
 		}
-		a.Architecture, err = property(c, "Architecture")
+		a.Architecture, err = property(ctx, c, "Architecture")
 		return err
 	})
 	return a, err
 }
 
 // property returns a string property of the manager, which the library returns quoted.
-func property(c *sdbus.Conn, name string) (string, error) {
-	text, err := c.GetManagerProperty(name)
+func property(ctx context.Context, c *sdbus.Conn, name string) (string, error) {
+	text, err := c.GetManagerPropertyContext(ctx, name)
 	if err != nil {
 		return "", err
 	}
