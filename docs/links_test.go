@@ -47,7 +47,7 @@ func TestPrintedPaths_Resolve(t *testing.T) {
 		}
 		return nil
 	}
-	for _, root := range strings.Fields("Makefile agent api cmd controller demo deploy hack internal systemd test tools") {
+	for root := range strings.FieldsSeq("Makefile agent api cmd controller demo deploy hack internal systemd test tools") {
 		require.NoError(t, filepath.WalkDir(filepath.Join("..", root), check))
 	}
 	require.NotZero(t, count)

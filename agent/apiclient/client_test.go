@@ -47,7 +47,7 @@ func server(t *testing.T, handler http.HandlerFunc) *Client {
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connection{}, c) },
 	}}
 	s.StartTLS()
-	c, err := New(&rest.Config{Host: s.URL, TLSClientConfig: rest.TLSClientConfig{Insecure: true}}, "test")
+	c, err := New(&rest.Config{Host: s.URL, Insecure: true}, "test")
 	require.NoError(t, err)
 	*c.dialer = *connrotation.NewDialer(listener.dial)
 	t.Cleanup(func() { c.Close(); synctest.Wait(); s.Close() })

@@ -59,7 +59,7 @@ func setSeen(ago time.Duration) func(*cluster.DaemonSet) {
 }
 
 func record(nodeUID, machineID string) *Record {
-	return &Record{Schema: recordSchema, Owner: Owner{NodeName: "ws-1", NodeUID: nodeUID, MachineID: machineID}}
+	return &Record{Schema: recordSchema, NodeName: "ws-1", NodeUID: nodeUID, MachineID: machineID}
 }
 
 func TestDecide(t *testing.T) {

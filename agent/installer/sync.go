@@ -113,8 +113,7 @@ func (s *Sync) round(ctx context.Context) time.Duration {
 }
 
 func (s *Sync) pause(v Verdict, err error) time.Duration {
-	var pending pendingError
-	if errors.As(err, &pending) {
+	if _, ok := errors.AsType[pendingError](err); ok {
 		s.pending++
 	} else {
 		s.pending = 0
@@ -221,8 +220,7 @@ func (s *Sync) report(ctx context.Context, fault error) {
 		s.reported = text
 		s.log(text)
 	}
-	var refusal *Refusal
-	if errors.As(fault, &refusal) {
+	if refusal, ok := errors.AsType[*Refusal](fault); ok {
 		s.warn(ctx, refusal)
 	}
 }

@@ -130,24 +130,22 @@ func forbid(t *testing.T, c *cluster) {
 	t.Helper()
 	fail := admissionv1.Fail
 	policy := &admissionv1.ValidatingAdmissionPolicy{
-		ObjectMeta: metav1.ObjectMeta{Name: "sunday"},
+		Name: "sunday",
 		Spec: admissionv1.ValidatingAdmissionPolicySpec{
 			FailurePolicy: &fail,
 			MatchConstraints: &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{{
-				RuleWithOperations: admissionv1.RuleWithOperations{
-					Operations: []admissionv1.OperationType{admissionv1.Update},
-					Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{"nodes"}},
-				},
+				Operations: []admissionv1.OperationType{admissionv1.Update},
+				APIGroups:  []string{""}, APIVersions: []string{"v1"}, Resources: []string{"nodes"},
 			}}},
 			Validations: []admissionv1.Validation{{
 				Expression: "!has(object.metadata.annotations) || !('5spot.finos.org/forbidden' in object.metadata.annotations)",
 				Message:    "not on a Sunday",
-				Reason:     ptr(metav1.StatusReasonForbidden),
+				Reason:     new(metav1.StatusReasonForbidden),
 			}},
 		},
 	}
 	binding := &admissionv1.ValidatingAdmissionPolicyBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: "sunday"},
+		Name: "sunday",
 		Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{
 			PolicyName: "sunday", ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny},
 		},
@@ -254,8 +252,6 @@ func survivesAnOutage(t *testing.T, c *cluster) {
 	await(t, l, Present)
 	annotate(t, l)
 }
-
-func ptr[T any](v T) *T { return &v }
 
 // Denied makes the command status suggest sudo, which does not help if the API server refuses.
 func TestLink_IsDeniedOnlyByFilePermissions(t *testing.T) {

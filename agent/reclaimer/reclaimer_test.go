@@ -84,8 +84,7 @@ func TestPendingRequest_IsStoredAsSoonAsAnOutageEnds(t *testing.T) {
 		a := armed(t)
 		a.loseAPIServer()
 		a.run("java")
-		<-time.After(time.Minute) // the backoff reaches its limit
-		synctest.Wait()
+		synctest.Sleep(time.Minute) // the backoff reaches its limit
 		require.Empty(t, a.requests())
 
 		a.failWith(nil)

@@ -101,8 +101,7 @@ func (l *loader) read(data []byte) error {
 func syntax(file string, data []byte) error {
 	var anything map[string]any
 	err := toml.Unmarshal(data, &anything)
-	var at *toml.DecodeError
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, column := at.Position()
 		offset := offsetOf(data, line, column)
 		// Text from web pages has no-break spaces, and editors do not show them.

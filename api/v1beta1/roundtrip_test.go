@@ -135,7 +135,7 @@ func (s server) keepsStatus(t *testing.T) {
 	sm.Status.NodeRef = &v1beta1.NodeReference{Name: "with-status", UID: "n-1"}
 	sm.Status.Reclaim = &v1beta1.ReclaimStatus{
 		ID: "r-1", Reason: "process-match: java", RequestedAt: at,
-		Removal: v1beta1.Removal{NodeName: "with-status", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: at, CordonedAt: &at},
+		NodeName: "with-status", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: at, CordonedAt: &at,
 	}
 	want := sm.Status.DeepCopy()
 	want.NodeRef.APIVersion, want.NodeRef.Kind = "v1", "Node"

@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	apply "k8s.io/client-go/applyconfigurations/core/v1"
 	"k8s.io/utils/ptr"
@@ -92,11 +91,11 @@ func (a action) run(ctx context.Context, c client.Client, ownerID string) error 
 		return c.Apply(ctx, node.WithAnnotations(map[string]string{reclaim.LabelProjectedBy: ownerID}), FieldManager)
 	case clearState:
 		patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:null}}}`, a.uid, reclaim.AnnotationAgentState)
-		return c.Patch(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: a.node}}, client.RawPatch(types.MergePatchType, patch), FieldManager)
+		return c.Patch(ctx, &corev1.Node{Name: a.node}, client.RawPatch(types.MergePatchType, patch), FieldManager)
 	case releaseNode:
 		return c.Apply(ctx, node, FieldManager)
 	case deleteConfig:
-		configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(a.node)}}
+		configMap := &corev1.ConfigMap{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(a.node)}
 		return client.IgnoreNotFound(c.Delete(ctx, configMap, client.Preconditions{UID: &a.uid}))
 	}
 	return fmt.Errorf("no such action: %s", a.verb)
@@ -150,8 +149,8 @@ func canStore(configMap *corev1.ConfigMap, text string) bool {
 // replaceConfigMap deletes the old ConfigMap only if a dry run shows that the new one is admitted.
 func (a action) replaceConfigMap(ctx context.Context, c client.Client, ownerID string, old *corev1.ConfigMap) error {
 	trial := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: old.Namespace, Name: old.Name, Labels: a.configLabels(ownerID)},
-		Data:       map[string]string{reclaim.ConfigKey: a.text},
+		Namespace: old.Namespace, Name: old.Name, Labels: a.configLabels(ownerID),
+		Data: map[string]string{reclaim.ConfigKey: a.text},
 	}
 	if err := c.Create(ctx, trial, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
 		return err

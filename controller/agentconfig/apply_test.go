@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -36,7 +35,7 @@ func testPreconditions(t *testing.T, admin client.Client) {
 	run := func(a action) error { return a.run(ctx, admin, ownerID) }
 	require.NoError(t, run(action{verb: ensureNamespace}))
 	require.NoError(t, run(action{verb: applyConfig, node: "ws-1", machine: "ws-1", text: "match_commands = []"}))
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", Annotations: map[string]string{reclaim.AnnotationAgentState: "{}"}}}
+	node := &corev1.Node{Name: "ws-1", Annotations: map[string]string{reclaim.AnnotationAgentState: "{}"}}
 	require.NoError(t, admin.Create(ctx, node))
 	before := node.DeepCopy()
 
@@ -56,9 +55,9 @@ func testPreconditions(t *testing.T, admin client.Client) {
 func testCleanup(t *testing.T, admin client.Client) {
 	t.Helper()
 	ctx := t.Context()
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{
+	node := &corev1.Node{
 		Name: "ws-3", Labels: map[string]string{"team": "a"}, Annotations: map[string]string{reclaim.AnnotationAgentState: "{}", "example.org/x": "y"},
-	}}
+	}
 	require.NoError(t, admin.Create(ctx, node, client.FieldOwner("other-client")))
 	untouched := node.DeepCopy()
 
@@ -92,12 +91,12 @@ func testReplaceConfigMap(t *testing.T, admin client.Client) {
 	t.Helper()
 	for name, fill := range map[string]func(*corev1.ConfigMap){
 		"immutable": func(c *corev1.ConfigMap) {
-			c.Data, c.Immutable = map[string]string{reclaim.ConfigKey: "match_commands = []"}, ptr.To(true)
+			c.Data, c.Immutable = map[string]string{reclaim.ConfigKey: "match_commands = []"}, new(true)
 		},
 		"binary": func(c *corev1.ConfigMap) { c.BinaryData = map[string][]byte{reclaim.ConfigKey: []byte("x")} },
 		"full":   func(c *corev1.ConfigMap) { c.Data = map[string]string{"x": strings.Repeat("x", 1<<20)} },
 	} {
-		there := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(name)}}
+		there := &corev1.ConfigMap{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(name)}
 		fill(there)
 		require.NoError(t, admin.Create(t.Context(), there))
 		require.NoError(t, action{verb: applyConfig, node: name, machine: name, text: "match_commands = ['java']"}.run(t.Context(), admin, ownerID), name)
@@ -109,8 +108,9 @@ func testReplaceConfigMap(t *testing.T, admin client.Client) {
 func testRefusedConfigMap(t *testing.T, admin client.Client) {
 	t.Helper()
 	ctx, name := t.Context(), metav1.ObjectMeta{Name: "freeze"}
-	rule := admissionv1.NamedRuleWithOperations{}
-	rule.Operations = []admissionv1.OperationType{admissionv1.Create, admissionv1.Update}
+	rule := admissionv1.NamedRuleWithOperations{
+		Operations: []admissionv1.OperationType{admissionv1.Create, admissionv1.Update},
+	}
 	rule.APIGroups, rule.APIVersions, rule.Resources = []string{""}, []string{"v1"}, []string{"configmaps"}
 	require.NoError(t, admin.Create(ctx, &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicySpec{
 		MatchConstraints: &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{rule}},
@@ -125,7 +125,7 @@ func testRefusedConfigMap(t *testing.T, admin client.Client) {
 	require.Eventually(t, func() bool { return refuses(client.NewDryRunClient(admin), "missing") }, time.Minute, 100*time.Millisecond)
 
 	for node, immutable := range map[string]bool{"kept": false, "kept-immutable": true} {
-		there := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(node)}, Immutable: &immutable}
+		there := &corev1.ConfigMap{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(node), Immutable: &immutable}
 		require.NoError(t, admin.Create(ctx, there))
 		require.True(t, refuses(admin, node), node)
 		require.NoError(t, admin.Get(ctx, client.ObjectKeyFromObject(there), there), node)

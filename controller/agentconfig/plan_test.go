@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -18,8 +17,8 @@ const ownerID = "0123456789abcdef"
 
 func nodeNamed(name string, edit ...func(*corev1.Node)) *corev1.Node {
 	node := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID("uid-of-" + name), Labels: map[string]string{}, Annotations: map[string]string{}},
-		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+		Name: name, UID: types.UID("uid-of-" + name), Labels: map[string]string{}, Annotations: map[string]string{},
+		Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
 	}
 	for _, e := range edit {
 		e(node)
@@ -44,17 +43,16 @@ func labelled(name string, edit ...func(*corev1.Node)) *corev1.Node {
 
 func configFor(node, by, text string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: reclaim.ConfigMapName(node), UID: types.UID("uid-of-config-" + node),
-			Labels: map[string]string{reclaim.LabelProjectedBy: by, v1beta1.ScheduledMachineLabel: node},
-		},
-		Data: map[string]string{reclaim.ConfigKey: childcluster.HashText(text)}, // the cache only stores the hash
+		Name: reclaim.ConfigMapName(node), UID: types.UID("uid-of-config-" + node),
+		Labels: map[string]string{reclaim.LabelProjectedBy: by, v1beta1.ScheduledMachineLabel: node},
+		Data:   map[string]string{reclaim.ConfigKey: childcluster.HashText(text)}, // the cache only stores the hash
 	}
 }
 
 func observe(objects ...any) *observed {
-	namespace := corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
-		Name: reclaim.Namespace, UID: "uid-of-namespace", Labels: map[string]string{reclaim.PodSecurityLabel: "privileged"}}}
+	namespace := corev1.Namespace{
+		Name: reclaim.Namespace, UID: "uid-of-namespace", Labels: map[string]string{reclaim.PodSecurityLabel: "privileged"},
+	}
 	var nodes []*childcluster.Node
 	var configs []corev1.ConfigMap
 	for _, object := range objects {
@@ -70,8 +68,8 @@ func observe(objects ...any) *observed {
 
 func machineNamed(name string, killIfCommands ...string) *v1beta1.ScheduledMachine {
 	return &v1beta1.ScheduledMachine{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: name, Generation: 7},
-		Spec:       v1beta1.ScheduledMachineSpec{KillIfCommands: killIfCommands},
+		Namespace: "team-a", Name: name, Generation: 7,
+		Spec: v1beta1.ScheduledMachineSpec{KillIfCommands: killIfCommands},
 	}
 }
 
@@ -140,8 +138,8 @@ func TestPlan_Namespace(t *testing.T) {
 		want      []string
 	}{
 		"missing":                  {nil, []string{"ensuring the Namespace  ()."}},
-		"unlabelled":               {&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{UID: "u"}}, []string{"ensuring the Namespace  (u)."}},
-		"another client's opt-out": {&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{reclaim.PodSecurityLabel: "restricted"}}}, []string{}},
+		"unlabelled":               {&corev1.Namespace{UID: "u"}, []string{"ensuring the Namespace  (u)."}},
+		"another client's opt-out": {&corev1.Namespace{Labels: map[string]string{reclaim.PodSecurityLabel: "restricted"}}, []string{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			seen := observe(labelled("ws-1"), configFor("ws-1", ownerID, textOf(t, "ws-1", "java")))

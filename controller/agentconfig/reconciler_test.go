@@ -50,9 +50,9 @@ func newFixture(t *testing.T, machines ...*v1beta1.ScheduledMachine) *fixture {
 		Apply: func(ctx context.Context, c client.WithWatch, object runtime.ApplyConfiguration, opts ...client.ApplyOption) error {
 			return cmpErr(f.refuse(), func() error { return c.Apply(ctx, object, opts...) })
 		},
-	}).WithObjects(&appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{
+	}).WithObjects(&appsv1.DaemonSet{
 		Namespace: reclaim.Namespace, Name: installerName, Labels: map[string]string{"app.kubernetes.io/name": installerName},
-	}}).Build()
+	}).Build()
 	f.Reconciler = &Reconciler{
 		Client: f.management, Live: f.management, Latest: f.management, Children: f.children.Cache, Management: "management", Events: f.recorder,
 	}
@@ -96,7 +96,7 @@ func (f *fixture) join(sm *v1beta1.ScheduledMachine) {
 	machine := capi.Machine(sm)
 	require.NoError(f.t, unstructured.SetNestedField(machine.Object, sm.Name, "status", "nodeRef", "name"))
 	require.NoError(f.t, f.management.Create(f.t.Context(), machine))
-	require.NoError(f.t, f.child.Create(f.t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: sm.Name}}))
+	require.NoError(f.t, f.child.Create(f.t.Context(), &corev1.Node{Name: sm.Name}))
 }
 
 func (f *fixture) connect() {
@@ -238,7 +238,7 @@ func TestReconcile_SkipsMachineDuringRemoval(t *testing.T) {
 			require.NoError(t, f.reconcile())
 			f.update("ws-1", func(sm *v1beta1.ScheduledMachine) { tt.begin(&sm.Status) })
 			written := f.statuses
-			require.NoError(t, f.child.Delete(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}}))
+			require.NoError(t, f.child.Delete(t.Context(), &corev1.Node{Name: "ws-1"}))
 			require.NoError(t, f.reconcile())
 			text, _ := f.placed("ws-1")
 			require.NotEmpty(t, text)
@@ -307,7 +307,7 @@ func TestReport_DoesNotWriteWhileAMachineIsRemoved(t *testing.T) {
 	listed, err := f.readDesired(t.Context(), childKey("child"), newObserved("", nil, nil, nil))
 	require.NoError(t, err)
 	f.update("ws-1", func(sm *v1beta1.ScheduledMachine) {
-		sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "1", Removal: v1beta1.Removal{ObservedAt: metav1.NowMicro()}}
+		sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "1", ObservedAt: metav1.NowMicro()}
 	})
 	before, requests := f.statuses, 0
 	f.Live = interceptor.NewClient(f.management, interceptor.Funcs{
@@ -356,7 +356,7 @@ func TestReport_DoesNotConfirmAnOutdatedList(t *testing.T) {
 func TestNodeGone_SavesStatusWrite(t *testing.T) {
 	f := newFixture(t, machineNamed("ws-1", "java", "idea"))
 	require.NoError(t, f.reconcile())
-	require.NoError(t, f.child.Delete(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}}))
+	require.NoError(t, f.child.Delete(t.Context(), &corev1.Node{Name: "ws-1"}))
 	sm := &v1beta1.ScheduledMachine{}
 	require.NoError(t, f.management.Get(t.Context(), client.ObjectKey{Namespace: "team-a", Name: "ws-1"}, sm))
 	NodeGone(sm)

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
@@ -89,7 +88,7 @@ func (f *fleet) List(_ context.Context, into client.ObjectList, opts ...client.L
 	case *corev1.ConfigMapList:
 		into.Items = append(into.Items, f.configs...)
 	case *corev1.NamespaceList:
-		into.Items = []corev1.Namespace{{ObjectMeta: metav1.ObjectMeta{Name: reclaim.Namespace, Labels: map[string]string{reclaim.PodSecurityLabel: "privileged"}}}}
+		into.Items = []corev1.Namespace{{Name: reclaim.Namespace, Labels: map[string]string{reclaim.PodSecurityLabel: "privileged"}}}
 	}
 	f.read += lengthOf(into)
 	return nil

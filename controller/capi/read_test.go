@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/yaml"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
@@ -89,7 +88,7 @@ func asInRust(u *unstructured.Unstructured, uid types.UID) {
 	u.SetLabels(nil)
 	u.SetOwnerReferences([]metav1.OwnerReference{{
 		APIVersion: "5spot.finos.org/v1alpha1", Kind: "ScheduledMachine", Name: u.GetName(), UID: uid,
-		Controller: ptr.To(true), BlockOwnerDeletion: ptr.To(true),
+		Controller: new(true), BlockOwnerDeletion: new(true),
 	}})
 }
 

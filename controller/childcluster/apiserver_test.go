@@ -96,9 +96,9 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case isWatch(r):
 		s.watch(w, r, nil)
 	case ofNodes:
-		writeObject(w, &corev1.NodeList{ListMeta: metav1.ListMeta{ResourceVersion: "1"}, Items: s.nodes})
+		writeObject(w, &corev1.NodeList{ResourceVersion: "1", Items: s.nodes})
 	default:
-		writeObject(w, &corev1.ConfigMapList{ListMeta: metav1.ListMeta{ResourceVersion: "1"}})
+		writeObject(w, &corev1.ConfigMapList{ResourceVersion: "1"})
 	}
 }
 
@@ -111,7 +111,7 @@ func (s *apiServer) watch(w http.ResponseWriter, r *http.Request, nodes []corev1
 			return
 		}
 	}
-	end := &corev1.Node{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "1", Annotations: map[string]string{metav1.InitialEventsAnnotationKey: "true"}}}
+	end := &corev1.Node{ResourceVersion: "1", Annotations: map[string]string{metav1.InitialEventsAnnotationKey: "true"}}
 	if !strings.HasSuffix(r.URL.Path, "/nodes") {
 		writeEvent(w, "BOOKMARK", placedLike(r, end.ObjectMeta))
 		<-r.Context().Done()
@@ -175,7 +175,7 @@ func (s *apiServer) kubeconfig(t testing.TB) []byte {
 }
 
 func node(name string) corev1.Node {
-	return corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, ResourceVersion: "1"}}
+	return corev1.Node{Name: name, ResourceVersion: "1"}
 }
 
 func requireGone(t testing.TB, s *apiServer) {

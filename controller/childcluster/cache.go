@@ -111,8 +111,7 @@ func (c *Cache) Count() (connected, lost int) {
 // changes. An error is one of the management cluster, and changes nothing.
 func (c *Cache) reconnect(ctx context.Context, key ClusterKey) (changed bool, err error) {
 	kubeconfig, err := c.kubeconfig(ctx, key)
-	var missing *secretError
-	if errors.As(err, &missing) {
+	if _, ok := errors.AsType[*secretError](err); ok {
 		return c.set(key, entry{err: err}), nil
 	}
 	if err != nil {

@@ -32,7 +32,7 @@ func TestConnection_ClientReachesEveryKindInUse(t *testing.T) {
 	connection, err := f.Cache.Get(keyOf("child"))
 	require.NoError(t, err)
 	c, ctx := connection.Client, t.Context()
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}
+	pod := &corev1.Pod{Namespace: "shop", Name: "web"}
 	answer := func(object runtime.Object) func(http.ResponseWriter) {
 		return func(w http.ResponseWriter) { writeObject(w, object) }
 	}

@@ -59,8 +59,7 @@ func Explain(err error) error {
 
 // Cause returns the text of the original error, for the log.
 func Cause(err error) string {
-	var known *explained
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*explained](err); ok {
 		return known.cause.Error()
 	}
 	return err.Error()

@@ -29,9 +29,9 @@ import (
 // floodedNode has 250 KB of annotations, of which the controller reads some.
 func floodedNode(name string) *corev1.Node {
 	big := strings.Repeat("x", 50<<10)
-	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"big": big}, Annotations: map[string]string{
+	return &corev1.Node{Name: name, Labels: map[string]string{"big": big}, Annotations: map[string]string{
 		reclaim.AnnotationReason: big, reclaim.AnnotationAgentState: big, reclaim.LabelProjectedBy: big, "big": big,
-	}}}
+	}}
 }
 
 // withoutStreaming makes a server refuse to stream the first list, as before Kubernetes 1.34.
@@ -215,6 +215,6 @@ func busy(ctx context.Context, t *testing.T, f *fixture, key ClusterKey) {
 
 func deleteNode(ctx context.Context, connection *Connection) error {
 	return connection.Do(ctx, func(ctx context.Context) error {
-		return connection.Client.Delete(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}}, client.GracePeriodSeconds(1))
+		return connection.Client.Delete(ctx, &corev1.Node{Name: "ws-1"}, client.GracePeriodSeconds(1))
 	})
 }

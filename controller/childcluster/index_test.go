@@ -21,7 +21,7 @@ func names(machines []*v1beta1.ScheduledMachine) []string {
 func TestOwnersOf_FindsByNameAndByStatus(t *testing.T) {
 	renamed, reclaimed, killed := scheduled("ws-2", "child"), scheduled("ws-3", "child"), scheduled("ws-4", "child")
 	renamed.Status.NodeRef = &v1beta1.NodeReference{Name: "laptop"}
-	reclaimed.Status.Reclaim = &v1beta1.ReclaimStatus{Removal: v1beta1.Removal{NodeName: "desk"}}
+	reclaimed.Status.Reclaim = &v1beta1.ReclaimStatus{NodeName: "desk"}
 	killed.Status.Termination = &v1beta1.Removal{NodeName: "desk"}
 	c := management(t, scheduled("ws-1", "child"), renamed, reclaimed, killed, scheduled("laptop", "another"))
 	for node, want := range map[string][]string{

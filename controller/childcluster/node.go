@@ -195,7 +195,7 @@ func (c *Connection) PatchNode(ctx context.Context, name string, uid types.UID, 
 	}
 	patch, _ := json.Marshal(fields) // strings and booleans always encode
 	return c.Urgent(ctx, func(ctx context.Context) error {
-		return c.Client.Patch(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}, client.RawPatch(types.StrategicMergePatchType, patch))
+		return c.Client.Patch(ctx, &corev1.Node{Name: name}, client.RawPatch(types.StrategicMergePatchType, patch))
 	})
 }
 
@@ -221,7 +221,7 @@ func UpdateNode(ctx context.Context, c client.Client, name string, uid types.UID
 // and does not wait for a slot.
 func (c *Connection) DeleteNode(ctx context.Context, name string, uid types.UID) error {
 	err := c.Urgent(ctx, func(ctx context.Context) error {
-		return c.Client.Delete(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}, client.Preconditions{UID: &uid})
+		return c.Client.Delete(ctx, &corev1.Node{Name: name}, client.Preconditions{UID: &uid})
 	})
 	if IgnoreMoved(err) != nil {
 		return fmt.Errorf("deleting Node %s: %w", name, err)

@@ -23,9 +23,9 @@ func TestNode_Silent(t *testing.T) {
 // A field that fromStripped reads and strippedNode drops would always be empty.
 func TestNode_HasEveryField(t *testing.T) {
 	at := metav1.NewTime(time.Unix(1, 0))
-	whole := &corev1.Node{ObjectMeta: metav1.ObjectMeta{
+	whole := &corev1.Node{
 		Name: "ws-1", UID: "uid", CreationTimestamp: at, DeletionTimestamp: &at, Labels: map[string]string{}, Annotations: map[string]string{},
-	}}
+	}
 	for key := range nodeAnnotations() {
 		whole.Annotations[key] = "true"
 	}

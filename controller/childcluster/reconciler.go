@@ -85,14 +85,14 @@ func (r *Reconciler) enqueueRechecks(_ context.Context, queue workqueue.TypedRat
 // its spec.kubeconfigSecretRef, is gone.
 func clusterOfMachine(_ context.Context, o client.Object) []reconcile.Request {
 	key := Key(o.(*v1beta1.ScheduledMachine))
-	return []reconcile.Request{{NamespacedName: types.NamespacedName(key)}, {NamespacedName: types.NamespacedName{Namespace: key.Namespace, Name: key.ClusterName()}}}
+	return []reconcile.Request{{NamespacedName: types.NamespacedName(key)}, {Namespace: key.Namespace, Name: key.ClusterName()}}
 }
 
 func (r *Reconciler) clusterOfLoneMachine(ctx context.Context, machine client.Object) []reconcile.Request {
 	if !capi.IsUnmanaged(ctx, r.Client, machine) {
 		return nil
 	}
-	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: machine.GetNamespace(), Name: machine.GetLabels()[capi.ClusterNameLabel]}}}
+	return []reconcile.Request{{Namespace: machine.GetNamespace(), Name: machine.GetLabels()[capi.ClusterNameLabel]}}
 }
 
 func clusterOfSecret(_ context.Context, o client.Object) []reconcile.Request {
@@ -100,7 +100,7 @@ func clusterOfSecret(_ context.Context, o client.Object) []reconcile.Request {
 	if !ok {
 		return nil
 	}
-	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}}}
+	return []reconcile.Request{{Namespace: o.GetNamespace(), Name: name}}
 }
 
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=list;watch

@@ -11,7 +11,6 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes/scheme"
@@ -44,15 +43,15 @@ func management(t testing.TB, objects ...client.Object) client.Client {
 
 func scheduled(name, cluster string) *v1beta1.ScheduledMachine {
 	return &v1beta1.ScheduledMachine{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: name},
-		Spec:       v1beta1.ScheduledMachineSpec{ClusterName: cluster},
+		Namespace: "team-a", Name: name,
+		Spec: v1beta1.ScheduledMachineSpec{ClusterName: cluster},
 	}
 }
 
 func secretFor(cluster string, kubeconfig []byte) *corev1.Secret {
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: cluster + secretSuffix},
-		Type:       SecretType, Data: map[string][]byte{SecretKey: kubeconfig},
+		Namespace: "team-a", Name: cluster + secretSuffix,
+		Type: SecretType, Data: map[string][]byte{SecretKey: kubeconfig},
 	}
 }
 
@@ -232,7 +231,7 @@ func TestReconcile_NewKubeconfigReplacesTheConnectionAndItsCalls(t *testing.T) {
 	call := make(chan error)
 	go func() {
 		call <- before.Do(t.Context(), func(ctx context.Context) error {
-			return before.Client.Delete(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}})
+			return before.Client.Delete(ctx, &corev1.Node{Name: "ws-1"})
 		})
 	}()
 	<-hanging

@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -28,8 +27,8 @@ func StripSecret(obj any) (any, error) {
 		return obj, nil // a tombstone
 	}
 	stripped := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: secret.Namespace, Name: secret.Name, UID: secret.UID, ResourceVersion: secret.ResourceVersion},
-		Type:       secret.Type,
+		Namespace: secret.Namespace, Name: secret.Name, UID: secret.UID, ResourceVersion: secret.ResourceVersion,
+		Type: secret.Type,
 	}
 	if strings.HasSuffix(secret.Name, secretSuffix) {
 		stripped.Data = map[string][]byte{SecretKey: secret.Data[SecretKey]}

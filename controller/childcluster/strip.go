@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	toolscache "k8s.io/client-go/tools/cache"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -63,11 +62,9 @@ func transform[T any](strip func(*T) *T) toolscache.TransformFunc {
 // strippedNode returns a Node with only the fields that fromStripped reads.
 func strippedNode(node *corev1.Node) *corev1.Node {
 	return &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: cut(node.Name, maxField), UID: cut(node.UID, maxField), ResourceVersion: cut(node.ResourceVersion, maxField),
-			CreationTimestamp: node.CreationTimestamp, DeletionTimestamp: node.DeletionTimestamp,
-			Labels: keep(node.Labels, nodeLabels()), Annotations: keep(node.Annotations, nodeAnnotations()),
-		},
+		Name: cut(node.Name, maxField), UID: cut(node.UID, maxField), ResourceVersion: cut(node.ResourceVersion, maxField),
+		CreationTimestamp: node.CreationTimestamp, DeletionTimestamp: node.DeletionTimestamp,
+		Labels: keep(node.Labels, nodeLabels()), Annotations: keep(node.Annotations, nodeAnnotations()),
 		Spec: corev1.NodeSpec{
 			ProviderID: cut(node.Spec.ProviderID, maxField), Unschedulable: node.Spec.Unschedulable, Taints: strippedTaints(node.Spec.Taints),
 		},
@@ -152,21 +149,19 @@ func firstVolume(volumes []corev1.UniqueVolumeName) []corev1.UniqueVolumeName {
 
 // strippedNamespace keeps the pod security level.
 func strippedNamespace(namespace *corev1.Namespace) *corev1.Namespace {
-	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
+	return &corev1.Namespace{
 		Name: namespace.Name, UID: cut(namespace.UID, maxField), ResourceVersion: cut(namespace.ResourceVersion, maxField),
 		Labels: keep(namespace.Labels, map[string]int{reclaim.PodSecurityLabel: maxField}),
-	}}
+	}
 }
 
 // strippedConfigMap keeps a hash of reclaim.toml instead of its text.
 func strippedConfigMap(configMap *corev1.ConfigMap) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: configMap.Namespace, Name: cut(configMap.Name, maxField), UID: cut(configMap.UID, maxField),
-			ResourceVersion: cut(configMap.ResourceVersion, maxField),
-			Labels:          keep(configMap.Labels, map[string]int{reclaim.LabelProjectedBy: maxField, v1beta1.ScheduledMachineLabel: maxField}),
-		},
-		Data: map[string]string{reclaim.ConfigKey: HashText(configMap.Data[reclaim.ConfigKey])},
+		Namespace: configMap.Namespace, Name: cut(configMap.Name, maxField), UID: cut(configMap.UID, maxField),
+		ResourceVersion: cut(configMap.ResourceVersion, maxField),
+		Labels:          keep(configMap.Labels, map[string]int{reclaim.LabelProjectedBy: maxField, v1beta1.ScheduledMachineLabel: maxField}),
+		Data:            map[string]string{reclaim.ConfigKey: HashText(configMap.Data[reclaim.ConfigKey])},
 	}
 }
 

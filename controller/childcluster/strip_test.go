@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1beta1"
@@ -15,13 +14,11 @@ import (
 func TestStripNode_KeepsWhatIsReadAndCutsWhatIsTooLong(t *testing.T) {
 	reason, long := strings.Repeat("ü", reclaim.MaxReasonBytes), strings.Repeat("x", 1<<20)
 	node := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: "ws-1", UID: "uid",
-			Labels: map[string]string{reclaim.LabelAgent: "enabled", MachineNameLabel: "ws-1", "team": "a"},
-			Annotations: map[string]string{
-				reclaim.AnnotationRequested: "true", reclaim.AnnotationReason: reason, reclaim.AnnotationRequestedAt: "2026-04-19T21:30:00.123456789Z",
-				reclaim.AnnotationAgentState: long, "x": long,
-			},
+		Name: "ws-1", UID: "uid",
+		Labels: map[string]string{reclaim.LabelAgent: "enabled", MachineNameLabel: "ws-1", "team": "a"},
+		Annotations: map[string]string{
+			reclaim.AnnotationRequested: "true", reclaim.AnnotationReason: reason, reclaim.AnnotationRequestedAt: "2026-04-19T21:30:00.123456789Z",
+			reclaim.AnnotationAgentState: long, "x": long,
 		},
 		Spec: corev1.NodeSpec{ProviderID: "remote-machine://10.0.0.1:22", Taints: []corev1.Taint{{Key: "a", Value: long, Effect: "NoExecute"}}},
 		Status: corev1.NodeStatus{

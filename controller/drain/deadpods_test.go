@@ -7,7 +7,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
@@ -57,7 +56,7 @@ func TestDeleteDeadPods_KeepsThePodsOfANodeThatHasJustRegistered(t *testing.T) {
 	pod := replacement("app")
 	api := interceptor.NewClient(apiserver.With(pod), interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
-			require.NoError(t, c.Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}}))
+			require.NoError(t, c.Create(ctx, &corev1.Node{Name: "ws-1"}))
 			return c.List(ctx, list, opts...)
 		},
 	})

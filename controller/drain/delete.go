@@ -79,7 +79,7 @@ func (d Deletion) Run(ctx context.Context) error {
 }
 
 func deletePod(ctx context.Context, connection *childcluster.Connection, pod *metav1.PartialObjectMetadata, grace int64) error {
-	target := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	target := &metav1.PartialObjectMetadata{Namespace: pod.Namespace, Name: pod.Name}
 	target.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Pod"))
 	err := connection.Do(ctx, func(ctx context.Context) error {
 		return connection.Client.Delete(ctx, target, client.GracePeriodSeconds(grace), client.Preconditions{UID: &pod.UID})

@@ -83,7 +83,7 @@ func (d Disruption) mark(ctx context.Context, connection *childcluster.Connectio
 // a Job with a podFailurePolicy does not replace a pod before that. A final NotLent keeps an earlier
 // condition, which says why the machine has left.
 func (d Disruption) patch(ctx context.Context, c client.Client, pod *metav1.PartialObjectMetadata, final bool) error {
-	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	target := &corev1.Pod{Namespace: pod.Namespace, Name: pod.Name}
 	metadata := map[string]any{"uid": pod.UID}
 	status := map[string]any{"conditions": []corev1.PodCondition{{
 		Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, LastTransitionTime: metav1.Now(),

@@ -103,7 +103,7 @@ func DeleteRemaining(ctx context.Context, connection *childcluster.Connection, p
 func evict(ctx context.Context, connection *childcluster.Connection, pod *metav1.PartialObjectMetadata, asked func(error)) Pod {
 	name := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
 	eviction := &policyv1.Eviction{DeleteOptions: &metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(pod.UID))}}
-	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	target := &corev1.Pod{Namespace: pod.Namespace, Name: pod.Name}
 	err := connection.Evict(ctx, func(ctx context.Context) error {
 		return connection.Client.SubResource("eviction").Create(ctx, target, eviction)
 	})

@@ -57,7 +57,7 @@ func TestMarkNotReady_WritesOnlyPodsThatGetRequests(t *testing.T) {
 
 func TestMarkNotReady_MarksThePodsOfANodeThatAFinalizerKeeps(t *testing.T) {
 	pod := replacement("app", serving)
-	api := apiserver.With(pod, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", UID: "deleted"}})
+	api := apiserver.With(pod, &corev1.Node{Name: "ws-1", UID: "deleted"})
 	require.NoError(t, markDeletedNode(t, api))
 	require.True(t, isMarked(t, api, pod))
 }
@@ -65,7 +65,7 @@ func TestMarkNotReady_MarksThePodsOfANodeThatAFinalizerKeeps(t *testing.T) {
 func TestMarkNotReady_SparesWhatTakesOverANameDuringTheList(t *testing.T) {
 	for name, change := range map[string]func(context.Context, client.Client) error{
 		"a new Node": func(ctx context.Context, c client.Client) error {
-			return c.Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}})
+			return c.Create(ctx, &corev1.Node{Name: "ws-1"})
 		},
 		"a new pod": func(ctx context.Context, c client.Client) error {
 			next := replacement("app")

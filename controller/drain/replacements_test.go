@@ -26,8 +26,8 @@ type podEdit = func(*corev1.Pod)
 // every taint.
 func replacement(name string, edits ...podEdit) *corev1.Pod {
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID(name)},
-		Spec:       corev1.PodSpec{NodeName: "ws-1", Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}},
+		Namespace: "shop", Name: name, UID: types.UID(name),
+		Spec: corev1.PodSpec{NodeName: "ws-1", Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}},
 	}
 	for _, edit := range append([]podEdit{ownedBy("ReplicaSet", true), createdAfter(time.Minute)}, edits...) {
 		edit(pod)
@@ -138,7 +138,7 @@ func TestPass_ReplacementDoesNotDelayPodsOfAHigherOrder(t *testing.T) {
 
 func TestPass_AppliesTheRuleOfItsNamespaceToAReplacement(t *testing.T) {
 	rules := []Rule{{Behavior: WaitCompleted, Pods: []PodSelector{selecting("", "team=batch")}}}
-	shop := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop", Labels: map[string]string{"team": "batch"}}}
+	shop := &corev1.Namespace{Name: "shop", Labels: map[string]string{"team": "batch"}}
 	require.Equal(t, passResult{left: "not evicted, waiting for completion: shop/app"}, passOver(t, rules, nil, shop, replacement("app")))
 }
 

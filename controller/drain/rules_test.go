@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/test/sim/apiserver"
@@ -58,7 +57,7 @@ func TestBehaviorOf(t *testing.T) {
 
 // item returns a pod whose label app is its name.
 func item(name string, change ...func(*metav1.PartialObjectMetadata)) metav1.PartialObjectMetadata {
-	made := metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: map[string]string{"app": name}}}
+	made := metav1.PartialObjectMetadata{Namespace: "shop", Name: name, Labels: map[string]string{"app": name}}
 	for _, apply := range change {
 		apply(&made)
 	}
@@ -71,7 +70,7 @@ func labeled(value string) func(*metav1.PartialObjectMetadata) {
 
 func deleted(grace int64) func(*metav1.PartialObjectMetadata) {
 	return func(p *metav1.PartialObjectMetadata) {
-		p.DeletionTimestamp, p.DeletionGracePeriodSeconds = ptr.To(metav1.Now()), ptr.To(grace)
+		p.DeletionTimestamp, p.DeletionGracePeriodSeconds = new(metav1.Now()), new(grace)
 	}
 }
 
@@ -108,12 +107,12 @@ func TestSortOut(t *testing.T) {
 }
 
 func TestPass_SelectsByNamespace(t *testing.T) {
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1"}}
+	node := &corev1.Node{Name: "ws-1"}
 	on := func(namespace string) *corev1.Pod {
-		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "app"}, Spec: corev1.PodSpec{NodeName: "ws-1"}}
+		return &corev1.Pod{Namespace: namespace, Name: "app", Spec: corev1.PodSpec{NodeName: "ws-1"}}
 	}
 	named := func(name, stage string) *corev1.Namespace {
-		return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"stage": stage}}}
+		return &corev1.Namespace{Name: name, Labels: map[string]string{"stage": stage}}
 	}
 	api := apiserver.With(node, named("test", "test"), named("prod", "prod"), on("test"), on("prod"))
 	children, key := childcluster.NewFake(), childcluster.ClusterKey{Namespace: "team-a", Name: "child"}

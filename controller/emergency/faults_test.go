@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -195,7 +194,7 @@ func TestReconcile_KeepsNodeOfAnotherMachineWithThatHostname(t *testing.T) {
 	annotations[v1beta1.OwnerUIDAnnotation] = "sm-2"
 	other.SetAnnotations(annotations)
 	f.management.Put(other)
-	again := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "desk-7"}}
+	again := &corev1.Node{Name: "desk-7"}
 	require.NoError(t, f.child.Create(t.Context(), again))
 	for range 3 {
 		_, _ = f.once(r)
@@ -226,7 +225,7 @@ func TestReconcile_DoesNotWaitForEvictions(t *testing.T) {
 	for n := range 10 {
 		node := &childcluster.Node{Name: fmt.Sprintf("other-%d", n)}
 		for p := range 10 {
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: fmt.Sprintf("other-%d-%d", n, p)}}
+			pod := &corev1.Pod{Namespace: "default", Name: fmt.Sprintf("other-%d-%d", n, p)}
 			pod.Spec.NodeName = node.Name
 			require.NoError(t, f.child.Create(t.Context(), pod))
 		}
@@ -290,7 +289,7 @@ func TestReconcile_DeletesPodThatIsBoundDuringRemoval(t *testing.T) {
 		List: func(ctx context.Context, c client.WithWatch, into client.ObjectList, opts ...client.ListOption) error {
 			err := c.List(ctx, into, opts...)
 			if bound.CompareAndSwap(false, true) {
-				pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "late", UID: types.UID("late")}}
+				pod := &corev1.Pod{Namespace: "default", Name: "late", UID: types.UID("late")}
 				pod.Spec.NodeName = "ws-1"
 				err = errors.Join(err, c.Create(ctx, pod))
 			}

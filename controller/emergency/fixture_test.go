@@ -67,13 +67,12 @@ func newFixture(t *testing.T, changes ...func(*fixture)) *fixture {
 	require.NoError(t, unstructured.SetNestedField(f.machine.Object, "ws-1", "status", "nodeRef", "name"))
 	require.NoError(t, unstructured.SetNestedField(f.machine.Object, "ws-1", "spec", "bootstrap", "dataSecretName"))
 	f.infrastructure, _ = capi.Infrastructure(f.sm)
-	f.node = &corev1.Node{ObjectMeta: metav1.ObjectMeta{
+	f.node = &corev1.Node{
 		Name: "ws-1", UID: "n-1", CreationTimestamp: metav1.NewTime(f.now.Add(-2 * time.Hour)),
 		Annotations: map[string]string{
 			reclaim.AnnotationRequested: "true", reclaim.AnnotationReason: reclaim.ProcessMatch("java"),
 			reclaim.AnnotationRequestedAt: f.now.Add(-time.Second).Format(time.RFC3339),
-		},
-	}}
+		}}
 	for _, change := range changes {
 		change(f)
 	}
@@ -94,7 +93,7 @@ func (f *fixture) start() {
 		child = append(child, f.node)
 	}
 	for i := range 3 {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: fmt.Sprintf("app-%d", i), Finalizers: f.podFinalizers}}
+		pod := &corev1.Pod{Namespace: "default", Name: fmt.Sprintf("app-%d", i), Finalizers: f.podFinalizers}
 		pod.Spec.NodeName = "ws-1"
 		child = append(child, pod)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -13,9 +12,9 @@ import (
 
 // runStaticPod adds a Ready pod that a removal does not delete.
 func (f *fixture) runStaticPod() (ready func() bool) {
-	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "ws-1"}, ObjectMeta: metav1.ObjectMeta{
+	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "ws-1"},
 		Namespace: "default", Name: "static", Annotations: map[string]string{corev1.MirrorPodAnnotationKey: "hash"},
-	}}
+	}
 	require.NoError(f.t, f.child.Create(f.t.Context(), pod))
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 	require.NoError(f.t, f.child.Status().Update(f.t.Context(), pod))
@@ -63,7 +62,7 @@ func TestNotReady_IsSetForASecondNode(t *testing.T) {
 	r := f.reconciler()
 	f.reconcile(r)
 	f.reconcile(r)
-	second := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", UID: "n-2"}}
+	second := &corev1.Node{Name: "ws-1", UID: "n-2"}
 	require.NoError(t, f.child.Create(t.Context(), second))
 	ready := f.runStaticPod()
 	f.reconcile(r)

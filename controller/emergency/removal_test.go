@@ -310,7 +310,7 @@ func TestReconcile_RemovesMachineOfHeldHost(t *testing.T) {
 func TestReconcile_ForgedRecordDoesNotReachAnotherNode(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
 		f.node.Name, f.node.Annotations = "ws-2", nil
-		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{NodeName: "ws-2", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: times.Micro(f.now)}}
+		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", NodeName: "ws-2", NodeUID: "n-1", MachineUID: "m-1", ObservedAt: times.Micro(f.now)}
 	})
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	require.True(t, exists(t, f.child, f.node))
@@ -320,14 +320,14 @@ func TestReconcile_ForgedRecordDoesNotReachAnotherNode(t *testing.T) {
 func TestReconcile_ForgedRecordDoesNotReachAnotherMachine(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
 		f.machine.SetAnnotations(map[string]string{v1beta1.OwnerUIDAnnotation: "sm-2"})
-		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{MachineUID: "m-1", ObservedAt: times.Micro(f.now)}}
+		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", MachineUID: "m-1", ObservedAt: times.Micro(f.now)}
 	})
 	require.NoError(t, f.reconcileUntilStable(f.reconciler()))
 	require.True(t, exists(t, f.management, f.machine))
 }
 
 func heldSince(at time.Time) *v1beta1.ReclaimStatus {
-	return &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{NodeName: "ws-1", MachineUID: "m-0", MachineGoneAt: new(times.Micro(at))}}
+	return &v1beta1.ReclaimStatus{ID: "x", NodeName: "ws-1", MachineUID: "m-0", MachineGoneAt: new(times.Micro(at))}
 }
 
 // The owner restarts the host while Cluster API or the provider delays the deletion of the Machine.

@@ -14,7 +14,7 @@ import (
 func TestReconcile_RecordDoesNotReachALaterMachine(t *testing.T) {
 	f := newFixture(t, func(f *fixture) {
 		f.node.Annotations = nil
-		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{MachineUID: "m-0", ObservedAt: times.Micro(f.now)}}
+		f.sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "x", MachineUID: "m-0", ObservedAt: times.Micro(f.now)}
 	})
 	f.reconcile(f.reconciler())
 	require.True(t, exists(t, f.management, f.machine))

@@ -224,7 +224,7 @@ func (r *Reconciler) report(ctx context.Context, s *scope, machine *unstructured
 // after a restart.
 func (r *Reconciler) warn(ctx context.Context, sm *v1beta1.ScheduledMachine, id, reason, note string) (created bool, err error) {
 	event := &eventsv1.Event{
-		ObjectMeta:          metav1.ObjectMeta{Namespace: sm.Namespace, Name: sm.Name + "." + id},
+		Namespace: sm.Namespace, Name: sm.Name + "." + id,
 		EventTime:           metav1.NewMicroTime(r.Now()),
 		ReportingController: "5spot.finos.org/emergency",
 		ReportingInstance:   r.Instance,

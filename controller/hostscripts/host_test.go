@@ -131,7 +131,7 @@ func (h host) prefersApplets(t *testing.T) bool {
 func (h host) sh(t *testing.T, args ...string) (status int, output string) {
 	t.Helper()
 	shell := exec.CommandContext(t.Context(), filepath.Join(strings.Split(h.path, ":")[0], "sh"), args...)
-	for _, directory := range strings.Split(h.path, ":") {
+	for directory := range strings.SplitSeq(h.path, ":") {
 		if program := filepath.Join(directory, "sh"); exists(program) {
 			shell.Path = program
 			break
@@ -139,8 +139,7 @@ func (h host) sh(t *testing.T, args ...string) (status int, output string) {
 	}
 	shell.Env = []string{"PATH=" + h.path}
 	text, err := shell.CombinedOutput()
-	var failed *exec.ExitError
-	if !errors.As(err, &failed) {
+	if _, ok := errors.AsType[*exec.ExitError](err); !ok {
 		require.NoError(t, err)
 	}
 	return shell.ProcessState.ExitCode(), string(text)

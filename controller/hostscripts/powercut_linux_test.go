@@ -80,7 +80,7 @@ cp -r --sparse=always $1 $2/$(date +%%s%%N)-$3' %q %q %[2]q "${0##*/}" </dev/nul
 exec "${0##*/}" "$@"
 `
 	shims := host{root: t.TempDir()}
-	for _, name := range strings.Fields("cat chmod chown cp install ln mkdir mv rm rmdir sync tee touch") {
+	for name := range strings.FieldsSeq("cat chmod chown cp install ln mkdir mv rm rmdir sync tee touch") {
 		shims.program(t, name, fmt.Sprintf("cd \"$OLDPWD\"\n"+script, os.Getenv("PATH"), cuts, strings.Join(committed, " "), h.root, images))
 	}
 	return shims.path + h.path

@@ -159,7 +159,7 @@ func (r *Reconciler) revoke(ctx context.Context, t *token) bool {
 	if err != nil {
 		return false // the ScheduledMachine reports the connection
 	}
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "bootstrap-token-" + t.id}}
+	secret := &corev1.Secret{Namespace: metav1.NamespaceSystem, Name: "bootstrap-token-" + t.id}
 	err = connection.Do(ctx, func(ctx context.Context) error { return client.IgnoreNotFound(connection.Client.Delete(ctx, secret)) })
 	if err != nil && !t.logged {
 		t.logged = true

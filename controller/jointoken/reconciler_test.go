@@ -32,7 +32,7 @@ func cached(t *testing.T, token string) *corev1.Secret {
 	_, err := w.Write([]byte("apiVersion: v1\nkind: Config\nusers:\n- name: kubelet-bootstrap\n  user:\n    token: " + token))
 	require.NoError(t, errors.Join(err, w.Close()))
 	data := "#cloud-config\nwrite_files:\n  - path: /etc/k0s.token\n    content: " + base64.StdEncoding.EncodeToString(packed.Bytes()) + "\n"
-	var secret any = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1"}, Data: map[string][]byte{"value": []byte(data)}}
+	var secret any = &corev1.Secret{Namespace: "team-a", Name: "ws-1", Data: map[string][]byte{"value": []byte(data)}}
 	for range 2 {
 		secret, err = StripSecret(secret)
 		require.NoError(t, err)
@@ -64,15 +64,15 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		"the data of the next Machine":   {rewritten: true, replaced: true, revoked: true},
 	} {
 		now := time.Date(2026, 4, 20, 19, 0, 0, 0, time.UTC)
-		sm := &v1beta1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
+		sm := &v1beta1.ScheduledMachine{Namespace: "team-a", Name: "ws-1", UID: "1"}
 		sm.Spec.BootstrapSpec.Kind = "K0sWorkerConfig"
 		machine := capi.Machine(sm)
 		machine.SetCreationTimestamp(metav1.NewTime(now))
 		if test.mapped {
 			machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": "ws-1"}}
 		}
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
-		child := fake.NewFakeClient(secret, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", CreationTimestamp: metav1.NewTime(now.Add(-test.nodeAge))}})
+		secret := &corev1.Secret{Namespace: "kube-system", Name: "bootstrap-token-abc123"}
+		child := fake.NewFakeClient(secret, &corev1.Node{Name: "ws-1", CreationTimestamp: metav1.NewTime(now.Add(-test.nodeAge))})
 		management, children := apiserver.With(sm, machine, cached(t, "abc123.0123456789abcdef")), childcluster.NewFake()
 		r := &Reconciler{Client: management, Children: children.Cache, Now: func() time.Time { return now }}
 		requeues := func() bool {
@@ -102,7 +102,7 @@ func TestReconcile_FollowsACorrectedKubeconfig(t *testing.T) {
 		"it did not connect": {}, "it led to another cluster": {otherCluster: true}, "the Machine is gone": {machineGone: true},
 	} {
 		now, children := time.Now(), childcluster.NewFake()
-		sm := &v1beta1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1"}}
+		sm := &v1beta1.ScheduledMachine{Namespace: "team-a", Name: "ws-1", UID: "1"}
 		sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1beta1.SecretKeyReference{Name: "wrong"}
 		machine := capi.Machine(sm)
 		machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": sm.Name}}
@@ -121,7 +121,7 @@ func TestReconcile_FollowsACorrectedKubeconfig(t *testing.T) {
 		if sm.Spec.KubeconfigSecretRef.Name = "right"; test.machineGone {
 			machine.SetName("ws-2")
 		}
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
+		secret := &corev1.Secret{Namespace: "kube-system", Name: "bootstrap-token-abc123"}
 		child := fake.NewFakeClient(secret)
 		children.Connect(childcluster.Key(sm), childcluster.FakeReader(child), child)
 		reconcile()
@@ -150,13 +150,13 @@ func deliverUpdate(t *testing.T, r *Reconciler, old, edited *v1beta1.ScheduledMa
 
 // In the wrong cluster the token seems to be revoked, so no requeue would notice the correction.
 func TestController_RevokesTokenWhenTheKubeconfigIsEdited(t *testing.T) {
-	sm := &v1beta1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "ws-1", UID: "1", Generation: 1}}
+	sm := &v1beta1.ScheduledMachine{Namespace: "team-a", Name: "ws-1", UID: "1", Generation: 1}
 	sm.Spec.BootstrapSpec.Kind, sm.Spec.KubeconfigSecretRef = "K0sWorkerConfig", &v1beta1.SecretKeyReference{Name: "wrong"}
 	edited := sm.DeepCopy()
 	edited.Generation, edited.Spec.KubeconfigSecretRef.Name = 2, "right"
 	machine, data := capi.Machine(sm), cached(t, "abc123.0123456789abcdef")
 	machine.Object["status"] = map[string]any{"nodeRef": map[string]any{"name": sm.Name}}
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
+	secret := &corev1.Secret{Namespace: "kube-system", Name: "bootstrap-token-abc123"}
 	wrong, right, children := fake.NewFakeClient(), fake.NewFakeClient(secret), childcluster.NewFake()
 	children.Connect(childcluster.Key(sm), childcluster.FakeReader(wrong), wrong)
 	children.Connect(childcluster.Key(edited), childcluster.FakeReader(right), right)

@@ -14,13 +14,13 @@ import (
 )
 
 func declaring(kubeRouter string) *v1beta1.ScheduledMachine {
-	return &v1beta1.ScheduledMachine{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{v1beta1.KubeRouterAnnotation: kubeRouter}}}
+	return &v1beta1.ScheduledMachine{Annotations: map[string]string{v1beta1.KubeRouterAnnotation: kubeRouter}}
 }
 
 func TestSkippedChecks(t *testing.T) {
 	now := time.Date(2026, 4, 20, 18, 0, 0, 0, time.UTC)
 	runs := func(name string, age time.Duration, args ...string) Child {
-		d := appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(now.Add(-age))}}
+		d := appsv1.DaemonSet{CreationTimestamp: metav1.NewTime(now.Add(-age))}
 		d.Spec.Template.Spec.Containers = []corev1.Container{{Name: name, Args: args}}
 		return Child{DaemonSets: []appsv1.DaemonSet{d}}
 	}

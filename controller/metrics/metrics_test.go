@@ -44,7 +44,7 @@ func TestSteps_ObservesEachStepOnce(t *testing.T) {
 	at := func(d time.Duration) *metav1.MicroTime { return new(metav1.NewMicroTime(time.Unix(1000, 0).Add(d))) }
 	before := &v1beta1.ScheduledMachineStatus{}
 	after := &v1beta1.ScheduledMachineStatus{Reclaim: &v1beta1.ReclaimStatus{
-		ID: "r-1", RequestedAt: *at(-2 * time.Second), Removal: v1beta1.Removal{ObservedAt: *at(0)},
+		ID: "r-1", RequestedAt: *at(-2 * time.Second), ObservedAt: *at(0),
 	}}
 	m.Steps(before, after)
 	before = after.DeepCopy()

@@ -52,7 +52,7 @@ func TestReconcile_DeletesTheNodeOfAReturnedHost(t *testing.T) {
 	}{
 		"no Machine": {change: func(*fixture) {}},
 		"held out": {change: func(f *fixture) {
-			f.sm.Status = v1beta1.ScheduledMachineStatus{Reclaim: &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{MachineGoneAt: new(metav1.NewMicroTime(now))}}}
+			f.sm.Status = v1beta1.ScheduledMachineStatus{Reclaim: &v1beta1.ReclaimStatus{ID: "x", MachineGoneAt: new(metav1.NewMicroTime(now))}}
 		}},
 		"during a removal":              {func(f *fixture) { f.sm.Status.Termination = &v1beta1.Removal{} }, true, time.Second},
 		"host that keeps its host name": {change: lastHost("id-7")},

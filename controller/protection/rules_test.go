@@ -38,8 +38,8 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 	)
 	forbidden := apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("text of a tenant"))
 	failed := apierrors.NewInternalError(errors.New("text of a tenant"))
-	complete, calico := Child{PodNetwork: PodNetwork{Router: k0smotron.RouterRunsNetwork}}, Child{}
-	open := Child{PodNetwork: PodNetwork{Router: k0smotron.RouterRunsNetwork}, PolicyErr: ErrNotEnforced}
+	complete, calico := Child{Router: k0smotron.RouterRunsNetwork}, Child{}
+	open := Child{Router: k0smotron.RouterRunsNetwork, PolicyErr: ErrNotEnforced}
 	for name, tt := range map[string]struct {
 		spec, declared string
 		child          Child
@@ -67,7 +67,7 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 		"none is declared":                     {"", "none", calico, v1beta1.ReasonNoIsolation},
 		"the declaration is mistyped":          {"", "ip4", calico, v1beta1.ReasonNoIsolation},
 		"none is declared, but it is seen":     {"", "none", complete, joins},
-		"it is declared, but only a firewall":  {"", "ipv4", Child{PodNetwork: PodNetwork{Router: k0smotron.RouterBesidePlugin}}, v1beta1.ReasonNoIsolation},
+		"it is declared, but only a firewall":  {"", "ipv4", Child{Router: k0smotron.RouterBesidePlugin}, v1beta1.ReasonNoIsolation},
 		"DaemonSets may not be read":           {"", "", Child{RouterErr: forbidden}, v1beta1.ReasonNoIsolation},
 		"they may not be read, but it is said": {"", "ipv4", Child{RouterErr: forbidden}, joins},
 		"DaemonSets cannot be read":            {"", "", Child{RouterErr: failed}, waits},

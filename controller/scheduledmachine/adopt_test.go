@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -88,7 +87,7 @@ func TestAdopt_IgnoresOtherMachines(t *testing.T) {
 		}, want: "does not belong to this ScheduledMachine"},
 		"with another controller": {change: unchanged, mark: func(d *fixture) {
 			machine := d.machine()
-			machine.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "v1", Kind: "MachineSet", Name: "x", UID: "x", Controller: ptr.To(true)}})
+			machine.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "v1", Kind: "MachineSet", Name: "x", UID: "x", Controller: new(true)}})
 			require.NoError(t, d.management.Update(t.Context(), machine))
 		}, want: "does not belong to this ScheduledMachine"},
 	} {
@@ -109,7 +108,7 @@ func TestAdopt_IgnoresOtherMachines(t *testing.T) {
 }
 
 func TestHold_SurvivesRestore(t *testing.T) {
-	d := newFixture(t, reclaimed(monday, ptr.To(monday.Add(25*time.Hour))))
+	d := newFixture(t, reclaimed(monday, new(monday.Add(25*time.Hour))))
 	d.reconcile()
 	d.restore()
 	d.reconcile()

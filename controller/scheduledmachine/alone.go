@@ -125,10 +125,8 @@ func (r *Reconciler) deletedOwner(machine *unstructured.Unstructured) (*v1beta1.
 	apiVersion, kind := infrastructure.GroupVersionKind.ToAPIVersionAndKind()
 	clusterName, _, _ := unstructured.NestedString(machine.Object, "spec", "clusterName")
 	return &v1beta1.ScheduledMachine{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: machine.GetNamespace(), Name: machine.GetName(), DeletionTimestamp: &metav1.Time{Time: r.Now()},
-			UID: types.UID(machine.GetAnnotations()[v1beta1.OwnerUIDAnnotation]),
-		},
+		Namespace: machine.GetNamespace(), Name: machine.GetName(), DeletionTimestamp: &metav1.Time{Time: r.Now()},
+		UID: types.UID(machine.GetAnnotations()[v1beta1.OwnerUIDAnnotation]),
 		Spec: v1beta1.ScheduledMachineSpec{
 			ClusterName: clusterName, GracefulShutdownTimeout: "0s",
 			BootstrapSpec:      v1beta1.ObjectTemplate{Kind: capi.BootstrapKind(machine).Kind},

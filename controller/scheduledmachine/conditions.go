@@ -185,8 +185,7 @@ func (s *scope) setTaintConflict() {
 
 // faultReason returns the reason of a Fault, or "" if there is none.
 func (s *scope) faultReason() string {
-	var fault *Fault
-	if errors.As(s.fault, &fault) {
+	if fault, ok := errors.AsType[*Fault](s.fault); ok {
 		return fault.Reason
 	}
 	return ""

@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	kstatus "sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/yaml"
 
@@ -31,7 +30,7 @@ func inSchedule() *scope {
 	sm := &v1beta1.ScheduledMachine{}
 	sm.Name, sm.Generation = "ws-1", 3
 	sm.Status.InSchedule = true
-	sm.Status.NextCleanup = ptr.To(metav1.NewTime(noon.Add(6 * time.Hour)))
+	sm.Status.NextCleanup = new(metav1.NewTime(noon.Add(6 * time.Hour)))
 	s := &scope{sm: sm, before: sm.DeepCopy(), now: noon, cluster: capi.EmptyCluster()}
 	s.setReachable(nil)
 	return s
@@ -81,7 +80,7 @@ func TestConditions(t *testing.T) {
 	wantsTaint := func(s *scope) {
 		s.sm.Spec.NodeTaints = []v1beta1.NodeTaint{{Key: "a", Value: "1", Effect: "NoSchedule"}}
 	}
-	held := &v1beta1.ReclaimStatus{ID: "x", Removal: v1beta1.Removal{MachineGoneAt: &metav1.MicroTime{Time: noon}}}
+	held := &v1beta1.ReclaimStatus{ID: "x", MachineGoneAt: &metav1.MicroTime{Time: noon}}
 	for _, tt := range []struct {
 		name  string
 		scope *scope
@@ -133,9 +132,9 @@ func TestConditions(t *testing.T) {
 				"Ready": "False TaintOwnershipConflict", "NodeTainted": "False TaintOwnershipConflict", "TaintOwnershipConflict": "True ValueDiffers",
 			}, `a:NoSchedule is "x" on the Node and "1" in spec.nodeTaints`, kstatus.InProgressStatus},
 		{"out of schedule", inSchedule().with(func(s *scope) {
-			s.sm.Status.InSchedule, s.sm.Status.NextActivation = false, ptr.To(metav1.NewTime(noon.Add(time.Hour)))
+			s.sm.Status.InSchedule, s.sm.Status.NextActivation = false, new(metav1.NewTime(noon.Add(time.Hour)))
 		}), v1beta1.PhaseInactive, map[string]string{"Ready": "True OutOfSchedule", "Scheduled": "False OutOfSchedule"}, "Out of schedule until 2026-04-20T13:00:00Z", kstatus.CurrentStatus},
-		{"schedule open, but disabled", inSchedule().with(func(s *scope) { s.sm.Spec.Schedule.Enabled = ptr.To(false) }),
+		{"schedule open, but disabled", inSchedule().with(func(s *scope) { s.sm.Spec.Schedule.Enabled = new(false) }),
 			v1beta1.PhaseDisabled, map[string]string{"Ready": "True ScheduleDisabled", "Scheduled": "False ScheduleDisabled"}, "spec.schedule.enabled is false", kstatus.CurrentStatus},
 		{"held out after a reclaim", inSchedule().with(func(s *scope) { s.sm.Status.Reclaim = held }),
 			v1beta1.PhaseDisabled, map[string]string{"Ready": "True EmergencyReclaim", "Scheduled": "True InSchedule"}, "Reclaimed by its owner", kstatus.CurrentStatus},

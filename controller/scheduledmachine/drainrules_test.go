@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/yaml"
@@ -83,7 +82,7 @@ func leaves(t *testing.T, rules ...*unstructured.Unstructured) (d *fixture, kept
 	for _, rule := range rules {
 		require.NoError(t, d.management.Create(t.Context(), rule.DeepCopy()))
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}, Spec: corev1.PodSpec{NodeName: d.name.Name}}
+	pod := &corev1.Pod{Namespace: "shop", Name: "db", Spec: corev1.PodSpec{NodeName: d.name.Name}}
 	require.NoError(t, d.child.Create(t.Context(), pod))
 	d.now = monday.Add(12 * time.Hour)
 	d.reconcileUntilStable()

@@ -27,7 +27,7 @@ func (d *fixture) join() {
 	require.NoError(d.t, unstructured.SetNestedField(machine.Object, "data", "spec", "bootstrap", "dataSecretName"))
 	require.NoError(d.t, unstructured.SetNestedField(machine.Object, d.name.Name, "status", "nodeRef", "name"))
 	d.management.Put(machine)
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: d.name.Name}}
+	node := &corev1.Node{Name: d.name.Name}
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	require.NoError(d.t, d.child.Create(d.t.Context(), node))
 	d.reconcileUntilStable()

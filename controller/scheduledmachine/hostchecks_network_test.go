@@ -7,14 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
 func (d *fixture) runRouterWith(args ...string) *appsv1.DaemonSet {
-	router := &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-router"}}
+	router := &appsv1.DaemonSet{Namespace: "kube-system", Name: "kube-router"}
 	router.Spec.Template.Spec.Containers = []corev1.Container{{Name: "kube-router", Args: args}}
 	d.child.Put(router)
 	return router
@@ -48,8 +47,8 @@ func TestPodNetwork_JoinStartsOverWhenThePodCIDRBecomesKnown(t *testing.T) {
 	d.runRouterWith()
 	require.NotContains(t, dataAfterRefusal(t, d, hostscripts.StatusFirewallAtRisk), "\npod-cidr 10.88.")
 	d.child.Put(&corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-proxy", Labels: map[string]string{"k8s-app": "kube-proxy"}},
-		Data:       map[string]string{"config.conf": "clusterCIDR: 10.88.0.0/16\n"},
+		Namespace: "kube-system", Name: "kube-proxy", Labels: map[string]string{"k8s-app": "kube-proxy"},
+		Data: map[string]string{"config.conf": "clusterCIDR: 10.88.0.0/16\n"},
 	})
 	d.reconcile()
 	require.Nil(t, d.machine())

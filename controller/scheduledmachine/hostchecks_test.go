@@ -21,7 +21,7 @@ func TestJoin_StartsOverWhenAFailedCheckNoLongerApplies(t *testing.T) {
 		change func(*fixture)
 	}{
 		hostscripts.CheckIPv6Filter: {hostscripts.StatusFirewallAtRisk, func(d *fixture) {
-			router := &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-router"}}
+			router := &appsv1.DaemonSet{Namespace: "kube-system", Name: "kube-router"}
 			router.Spec.Template.Spec.Containers = []corev1.Container{{Name: "kube-router", Args: []string{"--enable-ipv6=false"}}}
 			d.child.Put(router)
 		}},
@@ -33,8 +33,8 @@ func TestJoin_StartsOverWhenAFailedCheckNoLongerApplies(t *testing.T) {
 		hostscripts.CheckSavedRules: {hostscripts.StatusFirewallUnlisted, func(d *fixture) { d.declareFirewallSaved("never") }},
 		hostscripts.CheckDisk: {hostscripts.StatusDiskFull, func(d *fixture) {
 			d.child.Put(&corev1.ConfigMap{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "worker-config-default-1.36", Labels: map[string]string{k0smotron.ProfileLabel: "default"}},
-				Data:       map[string]string{"kubeletConfiguration": `{"evictionHard":{"nodefs.available":"1%"}}`},
+				Namespace: "kube-system", Name: "worker-config-default-1.36", Labels: map[string]string{k0smotron.ProfileLabel: "default"},
+				Data: map[string]string{"kubeletConfiguration": `{"evictionHard":{"nodefs.available":"1%"}}`},
 			})
 		}},
 	} {

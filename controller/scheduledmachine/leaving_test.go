@@ -13,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -50,9 +49,9 @@ func TestBeginShutdown(t *testing.T) {
 	}{
 		"continues the recorded shutdown": {
 			func(status *v1beta1.ScheduledMachineStatus) {
-				status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk.Add(time.Second)))
+				status.Shutdown.DrainStartedAt = new(times.Micro(dusk.Add(time.Second)))
 			},
-			v1beta1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk), DrainStartedAt: ptr.To(times.Micro(dusk.Add(time.Second)))},
+			v1beta1.ShutdownStatus{MachineUID: "m-1", StartedAt: times.Micro(dusk), DrainStartedAt: new(times.Micro(dusk.Add(time.Second)))},
 		},
 		"starts a shutdown": {
 			func(status *v1beta1.ScheduledMachineStatus) { status.Shutdown = nil },
@@ -67,8 +66,8 @@ func TestBeginShutdown(t *testing.T) {
 		"corrects a start time in the future": {
 			func(status *v1beta1.ScheduledMachineStatus) {
 				status.Shutdown.StartedAt = times.Micro(dusk.Add(time.Hour))
-				status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk.Add(2 * time.Hour)))
-				status.Shutdown.DrainedAt = ptr.To(times.Micro(dusk.Add(3 * time.Hour)))
+				status.Shutdown.DrainStartedAt = new(times.Micro(dusk.Add(2 * time.Hour)))
+				status.Shutdown.DrainedAt = new(times.Micro(dusk.Add(3 * time.Hour)))
 			},
 			v1beta1.ShutdownStatus{MachineUID: "m-1", StartedAt: later, DrainStartedAt: &later, DrainedAt: &later},
 		},
@@ -94,7 +93,7 @@ func TestAwaitGrace(t *testing.T) {
 		"zero":                  {0, func(s *scope) { s.sm.Spec.GracefulShutdownTimeout = "0s" }, true, 0},
 		"default":               {time.Minute, func(s *scope) { s.sm.Spec.GracefulShutdownTimeout = "" }, false, 4 * time.Minute},
 		"without a Node":        {0, func(s *scope) { delete(s.machine.Object, "status") }, true, 0},
-		"Cluster being deleted": {0, func(s *scope) { s.cluster.SetDeletionTimestamp(ptr.To(metav1.NewTime(dusk))) }, true, 0},
+		"Cluster being deleted": {0, func(s *scope) { s.cluster.SetDeletionTimestamp(new(metav1.NewTime(dusk))) }, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := shuttingDown(t, tt.later)
@@ -115,7 +114,7 @@ func TestDrain_EndsAtTimeoutWhileChildIsUnreachable(t *testing.T) {
 	lost := func(at time.Time) func(*scope) {
 		return func(s *scope) {
 			s.sm.Spec.NodeDrainTimeout = "0s"
-			s.sm.Status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk))
+			s.sm.Status.Shutdown.DrainStartedAt = new(times.Micro(dusk))
 			meta.SetStatusCondition(&s.sm.Status.Conditions, metav1.Condition{
 				Type: v1beta1.ConditionChildClusterReachable, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(at),
 			})
@@ -128,7 +127,7 @@ func TestDrain_EndsAtTimeoutWhileChildIsUnreachable(t *testing.T) {
 		wake   time.Duration
 	}{
 		"the drain begins":  {time.Hour, func(*scope) {}, false, 10 * time.Minute},
-		"after the timeout": {time.Hour, func(s *scope) { s.sm.Status.Shutdown.DrainStartedAt = ptr.To(times.Micro(dusk)) }, true, 0},
+		"after the timeout": {time.Hour, func(s *scope) { s.sm.Status.Shutdown.DrainStartedAt = new(times.Micro(dusk)) }, true, 0},
 		"without a timeout, unreachable for a short time":          {time.Hour, lost(dusk.Add(55 * time.Minute)), false, 5 * time.Minute},
 		"without a timeout, unreachable for longer than the limit": {time.Hour, lost(dusk.Add(50 * time.Minute)), true, 0},
 		"without a Node": {0, func(s *scope) { delete(s.machine.Object, "status") }, true, 0},

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
@@ -50,7 +49,7 @@ func inRust(t *testing.T) (*scope, *unstructured.Unstructured) {
 	for _, object := range []*unstructured.Unstructured{bootstrap, s.machine} {
 		object.SetAnnotations(nil)
 		object.SetOwnerReferences([]metav1.OwnerReference{{
-			APIVersion: "5spot.finos.org/v1alpha1", Kind: "ScheduledMachine", Name: "ws-1", UID: "sm-1", Controller: ptr.To(true),
+			APIVersion: "5spot.finos.org/v1alpha1", Kind: "ScheduledMachine", Name: "ws-1", UID: "sm-1", Controller: new(true),
 		}})
 	}
 	return s, bootstrap

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
@@ -67,7 +66,7 @@ func (k *fakeClient) Delete(_ context.Context, _ client.Object, options ...clien
 		return apierrors.NewConflict(configs, k.object.GetName(), nil)
 	}
 	if len(k.object.GetFinalizers()) > 0 {
-		k.object.SetDeletionTimestamp(ptr.To(metav1.NewTime(dusk)))
+		k.object.SetDeletionTimestamp(new(metav1.NewTime(dusk)))
 		return nil
 	}
 	k.object = nil
@@ -117,7 +116,7 @@ func TestEnsure_ReplacesObjectOfEarlierTemplate(t *testing.T) {
 			k.meanwhile = func(u *unstructured.Unstructured) { u.SetResourceVersion("8") }
 		}, "old", false, apierrors.IsConflict},
 		"being deleted": {`{"version":"2"}`, func(_ *fakeClient, u *unstructured.Unstructured) {
-			u.SetDeletionTimestamp(ptr.To(metav1.NewTime(dusk)))
+			u.SetDeletionTimestamp(new(metav1.NewTime(dusk)))
 		}, "old", false, nil},
 		"has a finalizer": {`{"version":"2"}`, func(_ *fakeClient, u *unstructured.Unstructured) { u.SetFinalizers([]string{"example.org/x"}) }, "old", false, nil},
 	} {
@@ -141,7 +140,7 @@ func TestEnsure_ReplacesObjectOfEarlierTemplate(t *testing.T) {
 }
 
 func ownedByMachine() []metav1.OwnerReference {
-	return []metav1.OwnerReference{{APIVersion: "cluster.x-k8s.io/v1beta2", Kind: "Machine", Name: "ws-1", UID: "m-1", Controller: ptr.To(true)}}
+	return []metav1.OwnerReference{{APIVersion: "cluster.x-k8s.io/v1beta2", Kind: "Machine", Name: "ws-1", UID: "m-1", Controller: new(true)}}
 }
 
 // A webhook chooses the status code of its denial. With any code, a user has to correct the object.

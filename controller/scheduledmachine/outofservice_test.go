@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -16,7 +15,7 @@ import (
 // A typing error in the time zone, which the API server cannot check, while the machine is held out
 // after a reclaim.
 func TestHold_ReportsInvalidSchedule(t *testing.T) {
-	d := newFixture(t, reclaimed(monday, ptr.To(monday.Add(12*time.Hour))), func(sm *v1beta1.ScheduledMachine) {
+	d := newFixture(t, reclaimed(monday, new(monday.Add(12*time.Hour))), func(sm *v1beta1.ScheduledMachine) {
 		sm.Spec.Schedule.Timezone = "Europe/Zurihc"
 	})
 	d.reconcile()

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -118,10 +117,10 @@ func TestReconcile_CreatesMachineInSchedule(t *testing.T) {
 func TestReconcile_CreatesNothingOutsideSchedule(t *testing.T) {
 	for name, change := range map[string]func(*v1beta1.ScheduledMachine){
 		"at noon":     func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.HoursOfDay = []string{"9-12"} },
-		"disabled":    func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
+		"disabled":    func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(false) },
 		"kill switch": func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillSwitch = true },
 		"no Cluster":  func(sm *v1beta1.ScheduledMachine) { sm.Spec.ClusterName = "gone" },
-		"held":        reclaimed(monday.Add(-time.Hour), ptr.To(monday.Add(time.Hour))),
+		"held":        reclaimed(monday.Add(-time.Hour), new(monday.Add(time.Hour))),
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newFixture(t, change)
@@ -149,15 +148,15 @@ func TestReconcile_WritesNothingDuringRemoval(t *testing.T) {
 func reclaimed(at time.Time, returns *time.Time) func(*v1beta1.ScheduledMachine) {
 	return func(sm *v1beta1.ScheduledMachine) {
 		gone := times.Micro(at)
-		sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "r-1", Reason: "process-match: idea", Removal: v1beta1.Removal{ObservedAt: gone, MachineGoneAt: &gone}}
+		sm.Status.Reclaim = &v1beta1.ReclaimStatus{ID: "r-1", Reason: "process-match: idea", ObservedAt: gone, MachineGoneAt: &gone}
 		if returns != nil {
-			sm.Status.Reclaim.ReturnsAt = ptr.To(metav1.NewTime(*returns))
+			sm.Status.Reclaim.ReturnsAt = new(metav1.NewTime(*returns))
 		}
 	}
 }
 
 func TestHold_EndsAfterReturnAfter(t *testing.T) {
-	d := newFixture(t, reclaimed(monday, ptr.To(monday.Add(12*time.Hour))))
+	d := newFixture(t, reclaimed(monday, new(monday.Add(12*time.Hour))))
 	result := d.reconcile()
 	require.Positive(t, result.RequeueAfter)
 	status := d.stored().Status
@@ -224,7 +223,7 @@ func TestHold_DisablesScheduleOnce(t *testing.T) {
 	require.Contains(t, d.stored().Status.Message, `patch sm ws-1 --type=merge -p '{"spec":{"schedule":{"enabled":true}}}'`)
 
 	sm := d.stored()
-	sm.Spec.Schedule.Enabled = ptr.To(true)
+	sm.Spec.Schedule.Enabled = new(true)
 	require.NoError(t, d.management.Update(t.Context(), sm))
 	_, err := d.reconciler.Reconcile(t.Context(), stale)
 	require.NoError(t, err)

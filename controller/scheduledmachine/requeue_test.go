@@ -6,14 +6,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
 
 func TestRequeueAfter(t *testing.T) {
 	ahead, far, past := metav1.NewTime(dusk.Add(time.Minute)), metav1.NewTime(dusk.Add(time.Hour)), metav1.NewTime(dusk.Add(-time.Hour))
-	deleting := func(s *scope) { s.sm.DeletionTimestamp = ptr.To(metav1.NewTime(dusk)) }
+	deleting := func(s *scope) { s.sm.DeletionTimestamp = new(metav1.NewTime(dusk)) }
 	for name, tt := range map[string]struct {
 		change func(*scope)
 		want   time.Duration

@@ -93,7 +93,7 @@ var contract = map[string]func(f fixture){
 		f.Equal(corev1.NodeRunning, f.node.Status.Phase)
 	},
 	"a name is free again only after a delete": func(f fixture) {
-		again := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: f.name}}
+		again := &corev1.Node{Name: f.name}
 		f.fails("AlreadyExists", f.c.Create(ctx, again))
 		f.NoError(f.c.Delete(ctx, f.node))
 		f.fails("NotFound", f.c.Delete(ctx, f.node))
@@ -167,7 +167,7 @@ var contract = map[string]func(f fixture){
 		f.fails("NotFound", f.get(f.pod))
 	},
 	"a budget blocks the eviction of a running pod": func(f fixture) {
-		budget := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: f.name, Name: "all"}}
+		budget := &policyv1.PodDisruptionBudget{Namespace: f.name, Name: "all"}
 		budget.Spec.Selector = &metav1.LabelSelector{}
 		f.NoError(f.c.Create(ctx, budget))
 		f.NoError(f.c.Status().Patch(ctx, budget, merge(`{"status":{"observedGeneration":1}}`)))
@@ -188,7 +188,7 @@ var contract = map[string]func(f fixture){
 		f.Error(f.c.Patch(ctx, f.sm, client.RawPatch(types.StrategicMergePatchType, []byte(`{}`))))
 	},
 	"lists select by labels and fields, but not by a cache's indexes": func(f fixture) {
-		pods := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "PodList"}}
+		pods := &metav1.PartialObjectMetadataList{APIVersion: "v1", Kind: "PodList"}
 		f.NoError(f.c.List(ctx, pods, client.MatchingFields{"spec.nodeName": f.name, "status.phase": "Pending"}))
 		f.Len(pods.Items, 1)
 		f.NoError(f.c.List(ctx, pods, client.MatchingLabels{"first": "2"}))

@@ -17,7 +17,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -114,7 +113,7 @@ func (s *environment) startClusters() {
 		s.admitRealK0s()
 	}
 	require.NoError(s, l.Admin.Create(s.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: testenv.Namespace, Name: sshKey}, Data: map[string][]byte{"value": s.ssh.Key},
+		Namespace: testenv.Namespace, Name: sshKey, Data: map[string][]byte{"value": s.ssh.Key},
 	}))
 }
 

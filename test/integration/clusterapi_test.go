@@ -114,7 +114,7 @@ func TestChildCluster_FollowsSecretAndIsCleanedAfterLastMachine(t *testing.T) {
 	require.NoError(t, stubk0smotron.CreateCluster(ctx, l.Admin, client.ObjectKeyFromObject(sm), l.Child.Kubeconfig))
 	active(t, l, sm)
 	store := func(kubeconfig []byte) {
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: sm.Namespace, Name: "last-kubeconfig"}}
+		secret := &corev1.Secret{Namespace: sm.Namespace, Name: "last-kubeconfig"}
 		require.NoError(t, l.Admin.Patch(ctx, secret, mergePatch(fmt.Sprintf(`{"stringData":{"value":%q}}`, kubeconfig))))
 	}
 	store(bytes.Replace(l.Child.Kubeconfig, []byte("client-key-data:"), []byte("tokenFile:"), 1))
@@ -152,10 +152,10 @@ func awaitCached(t *testing.T, l *testenv.Environment, key client.ObjectKey) {
 	t.Helper()
 	first := &corev1.ConfigMap{}
 	require.NoError(t, l.ChildAdmin.Get(t.Context(), key, first))
-	second := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
+	second := &corev1.ConfigMap{
 		Namespace: key.Namespace, Name: key.Name + "-without-node",
 		Labels: map[string]string{reclaim.LabelProjectedBy: first.Labels[reclaim.LabelProjectedBy]},
-	}}
+	}
 	require.NoError(t, l.ChildAdmin.Create(t.Context(), second))
 	kubectl(t, l.Child, "wait --for=delete -n "+second.Namespace+" configmap/"+second.Name+waitFlag)
 }

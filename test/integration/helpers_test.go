@@ -108,7 +108,7 @@ func reclaimEvents(t *testing.T, l *testenv.Environment, sm *v1beta1.ScheduledMa
 
 // annotate writes annotations, given as key=value, with the identity of a kubelet.
 func annotate(t *testing.T, l *testenv.Environment, kubelet, name string, annotations ...string) error {
-	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	node := &corev1.Node{Name: name}
 	changes := client.MergeFrom(node.DeepCopy())
 	for _, annotation := range annotations {
 		key, value, _ := strings.Cut(annotation, "=")

@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	coordinationv1 "k8s.io/api/coordination/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/test/framework/process"
@@ -69,7 +68,7 @@ func TestStandby_RemovesMachineWhileLeaderIsDead(t *testing.T) {
 	killLeader := startReplica(t, syscall.SIGKILL, "fivespot_leader 1")
 	sm := testenv.ScheduledMachine("leader-1", "127.0.6.1", "java")
 	active(t, l, sm)
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: controllerNamespace, Name: "5spot-controller"}}
+	lease := &coordinationv1.Lease{Namespace: controllerNamespace, Name: "5spot-controller"}
 
 	// The Lease is extended before the standby starts. Otherwise it could expire on a slow machine.
 	killLeader()

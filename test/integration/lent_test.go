@@ -35,10 +35,10 @@ func TestLentMachine_FromJoinToReclaim(t *testing.T) {
 	sm := testenv.ScheduledMachine("lent", "127.0.25.1", "java")
 	sm.Annotations = map[string]string{v1beta1.AgentCheckAnnotation: v1beta1.AgentCheckCurrentList}
 	require.NoError(t, l.Admin.Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: sm.Namespace, Name: sm.Name}, Type: childcluster.SecretType,
+		Namespace: sm.Namespace, Name: sm.Name, Type: childcluster.SecretType,
 		StringData: map[string]string{"value": "write_files:\n- content: " + base64.StdEncoding.EncodeToString(packed.Bytes())},
 	}))
-	token := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "bootstrap-token-abc123"}}
+	token := &corev1.Secret{Namespace: "kube-system", Name: "bootstrap-token-abc123"}
 	require.NoError(t, l.ChildAdmin.Create(ctx, token))
 	active(t, l, sm)
 	require.Eventually(t, func() bool {

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
@@ -25,7 +24,7 @@ func TestInstallation_GetsPodsIfPriorityClassesAreLimited(t *testing.T) {
 	var deployment appsv1.Deployment
 	require.NoError(t, admin.Get(t.Context(), client.ObjectKey{Namespace: "5spot-system", Name: "5spot-controller"}, &deployment))
 	createPod := func(namespace string) error {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "controller"}, Spec: *deployment.Spec.Template.Spec.DeepCopy()}
+		pod := &corev1.Pod{Namespace: namespace, Name: "controller", Spec: *deployment.Spec.Template.Spec.DeepCopy()}
 		return admin.Create(t.Context(), pod, client.DryRunAll)
 	}
 

@@ -97,8 +97,8 @@ func (j sampleJob) enabled() string {
 
 func (j sampleJob) addPod(name string, change func(*corev1.Pod)) *corev1.Pod {
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "work", Name: name},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app"}}},
+		Namespace: "work", Name: name,
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app"}}},
 	}
 	change(pod)
 	require.NoError(j, shared.ChildAdmin.Create(j.Context(), pod))

@@ -12,7 +12,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -103,7 +102,7 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 		require.NoError(t, annotate(t, l, "ws-db", "ws-db", "volumes.kubernetes.io/controller-managed-attach-detach=true"))
 		bindNextPod(t, l, "db-", "ws-db")
 		attachOnlyTo(t, l, "ws-db")
-		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-db"}}
+		node := &corev1.Node{Name: "ws-db"}
 		require.NoError(t, l.ChildAdmin.Status().Patch(ctx, node, mergePatch(`{"status":{"volumesInUse":["kubernetes.io/csi/example.test^disk"]}}`)))
 
 		// The finalizer keeps the Node if this test is slower than the controller's limit of 15 s.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
@@ -72,9 +71,9 @@ func TestAgentConfig_RepairsDrift(t *testing.T) {
 func TestAgentConfig_RemovedIfMachineWasDeletedDuringOutage(t *testing.T) {
 	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.other("ws-2").add(specDisabled) // keeps the cluster connected
-		foreign := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
+		foreign := &corev1.ConfigMap{
 			Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName("ws-3"), Labels: map[string]string{reclaim.LabelProjectedBy: "other"},
-		}}
+		}
 		require.NoError(t, d.w.Child.Create(t.Context(), foreign))
 		d.w.StopController()
 		d.patch(d.w.Management, d.SM(), `{"metadata":{"finalizers":null}}`)

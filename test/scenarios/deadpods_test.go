@@ -17,10 +17,10 @@ import (
 
 // runDaemonPod starts a pod of a DaemonSet on the host. exists reports whether the API server has it.
 func (d hostFixture) runDaemonPod() (exists func() bool) {
-	pod := &corev1.Pod{Spec: toleratingAll(), ObjectMeta: metav1.ObjectMeta{
+	pod := &corev1.Pod{Spec: toleratingAll(),
 		Namespace: sim.PodNamespace, Name: "daemon",
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "web", UID: "web", Controller: new(true)}},
-	}}
+	}
 	pod.Spec.NodeName = d.Node().Name
 	require.NoError(d.t, d.w.Child.Create(d.t.Context(), pod))
 	d.w.Pass(5 * time.Second)

@@ -175,15 +175,15 @@ func (d hostFixture) register(node *corev1.Node) {
 // blockEvictions creates a PodDisruptionBudget that allows none.
 func (d hostFixture) blockEvictions() {
 	require.NoError(d.t, d.w.Child.Create(d.t.Context(), &policyv1.PodDisruptionBudget{
-		ObjectMeta: metav1.ObjectMeta{Namespace: sim.PodNamespace, Name: "budget"},
-		Spec:       policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}},
+		Namespace: sim.PodNamespace, Name: "budget",
+		Spec: policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}},
 	}))
 }
 
 // allowEvictions undoes blockEvictions.
 func (d hostFixture) allowEvictions() {
 	require.NoError(d.t, d.w.Child.Delete(d.t.Context(), &policyv1.PodDisruptionBudget{
-		ObjectMeta: metav1.ObjectMeta{Namespace: sim.PodNamespace, Name: "budget"},
+		Namespace: sim.PodNamespace, Name: "budget",
 	}))
 }
 

@@ -48,7 +48,7 @@ func TestRequest_IsHeardWithoutNodeRef(t *testing.T) {
 func TestRequest_WithForgedLabelRemovesOnlyItsNode(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.w.Lent(d.Name, namedAfterHost)
-		other := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "other", Labels: map[string]string{childcluster.MachineNameLabel: d.Name}}}
+		other := &corev1.Node{Name: "other", Labels: map[string]string{childcluster.MachineNameLabel: d.Name}}
 		other.Annotations = map[string]string{reclaim.AnnotationRequested: "true"}
 		require.NoError(t, d.w.Child.Create(t.Context(), other))
 		d.w.Always("the machine stays", 10*time.Minute, d.Schedulable)
@@ -136,7 +136,7 @@ func TestCleanUp_IsNotDoubtedBecauseOfLaggingNode(t *testing.T) {
 
 func TestRestoreOfManagement_FreesHostsThatBackupLacks(t *testing.T) {
 	sim.Run(t, sim.Options{}, func(t *testing.T, w *sim.World) {
-		require.NoError(t, w.Child.Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "server"}}))
+		require.NoError(t, w.Child.Create(t.Context(), &corev1.Node{Name: "server"}))
 		known := w.Lent("known")
 		lost := []*sim.Host{w.Add("closed", onlyAtNoon), w.Add("hostname", onlyAtNoon, namedAfterHost)}
 		restore := w.BackUpManagement()

@@ -178,9 +178,9 @@ func TestNoAgent_RejectedTaintRemovesTheMachine(t *testing.T) {
 
 func TestAgent_TakesOverFromALostManagementCluster(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
-		require.NoError(t, d.w.Child.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
+		require.NoError(t, d.w.Child.Create(t.Context(), &corev1.ConfigMap{
 			Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName("ws-1"), Labels: map[string]string{reclaim.LabelProjectedBy: "lost"},
-		}}))
+		}))
 		d.w.Lent(d.Name)
 		mark := func(n *corev1.Node) { n.Annotations[reclaim.LabelProjectedBy] = "lost" }
 		marked := func() bool { return d.Node().Annotations[reclaim.LabelProjectedBy] == "lost" }

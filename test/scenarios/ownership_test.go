@@ -49,9 +49,9 @@ func TestOwnership_ForgedObjectDoesNotAffectOtherMachine(t *testing.T) {
 }
 
 func (d hostFixture) forgedRecord() *v1beta1.ReclaimStatus {
-	return &v1beta1.ReclaimStatus{ID: "forged", RequestedAt: metav1.NowMicro(), Removal: v1beta1.Removal{
+	return &v1beta1.ReclaimStatus{ID: "forged", RequestedAt: metav1.NowMicro(),
 		NodeName: d.Name, NodeUID: d.Node().UID, MachineUID: d.Machine().GetUID(), ObservedAt: metav1.NowMicro(),
-	}}
+	}
 }
 
 // A Machine without the annotation belongs to another client, and so do its objects and its Node.
@@ -82,8 +82,8 @@ func TestNodeIdentity_ForgedNodeDoesNotAffectMachine(t *testing.T) {
 	withLent(t, specTainted, func(t *testing.T, d hostFixture) {
 		forged := d.other("forged")
 		forged.register(&corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{childcluster.MachineNameLabel: d.Name}},
-			Spec:       corev1.NodeSpec{ProviderID: d.Node().Spec.ProviderID}, Status: d.Node().Status,
+			Labels: map[string]string{childcluster.MachineNameLabel: d.Name},
+			Spec:   corev1.NodeSpec{ProviderID: d.Node().Spec.ProviderID}, Status: d.Node().Status,
 		})
 		before := forged.Node()
 		d.setNodeRef(forged.Name)

@@ -10,7 +10,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1beta1"
@@ -25,7 +24,7 @@ func (d hostFixture) runDaemonSet(labels map[string]string, container string, ar
 	daemonSet.Name, daemonSet.Spec.Template.Spec.Containers = "network", []corev1.Container{{Name: container, Args: args}}
 	if labels != nil {
 		daemonSet.Namespace = "network"
-		require.NoError(d.t, d.w.Child.Create(d.t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "network", Labels: labels}}))
+		require.NoError(d.t, d.w.Child.Create(d.t.Context(), &corev1.Namespace{Name: "network", Labels: labels}))
 	}
 	require.NoError(d.t, d.w.Child.Create(d.t.Context(), daemonSet))
 	return func() { d.without(daemonSet) }
@@ -68,7 +67,7 @@ func (d hostFixture) runNetworkWriter(name, image string) *appsv1.DaemonSet {
 	daemonSet := sim.KubeRouter()
 	daemonSet.Name, daemonSet.Spec.Template.Spec = name, corev1.PodSpec{
 		Containers: []corev1.Container{{Image: image, VolumeMounts: []corev1.VolumeMount{{Name: "cni"}}}},
-		Volumes:    []corev1.Volume{{Name: "cni", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/etc/cni/net.d"}}}},
+		Volumes:    []corev1.Volume{{Name: "cni", HostPath: &corev1.HostPathVolumeSource{Path: "/etc/cni/net.d"}}},
 	}
 	require.NoError(d.t, d.w.Child.Create(d.t.Context(), daemonSet))
 	return daemonSet

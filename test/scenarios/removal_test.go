@@ -141,7 +141,7 @@ func TestHold_EndsOnlyWithItsRelease(t *testing.T) {
 		d.annotate(d.SM(), v1beta1.ReleaseAnnotation, `"another-reclaim"`)
 		d.staysOut()
 
-		d.register(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{reclaim.AnnotationRequested: "true"}}})
+		d.register(&corev1.Node{Annotations: map[string]string{reclaim.AnnotationRequested: "true"}})
 		d.await("the Node of a host that was off is deleted", d.nodeGone)
 		d.spec(specKill)
 		d.awaitOut(v1beta1.PhaseTerminated)

@@ -17,10 +17,10 @@ import (
 // createReplica creates a pod of a ReplicaSet on the host's Node.
 func (d hostFixture) createReplica(name string, spec corev1.PodSpec) {
 	spec.NodeName = d.Name
-	require.NoError(d.t, d.w.Child.Create(d.t.Context(), &corev1.Pod{Spec: spec, Status: corev1.PodStatus{Phase: corev1.PodRunning}, ObjectMeta: metav1.ObjectMeta{
+	require.NoError(d.t, d.w.Child.Create(d.t.Context(), &corev1.Pod{Spec: spec, Status: corev1.PodStatus{Phase: corev1.PodRunning},
 		Namespace: sim.PodNamespace, Name: name,
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "operator", UID: "operator", Controller: new(true)}},
-	}}))
+	}))
 }
 
 func toleratingAll() corev1.PodSpec {

@@ -22,10 +22,10 @@ import (
 
 // runJobPod starts a pod of a Job on a host, and returns a function that reads it.
 func (d hostFixture) runJobPod(name string, volumes ...corev1.Volume) func() *corev1.Pod {
-	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: d.Name, Volumes: volumes}, ObjectMeta: metav1.ObjectMeta{
+	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: d.Name, Volumes: volumes},
 		Namespace: sim.PodNamespace, Name: name, Finalizers: []string{"batch.kubernetes.io/job-tracking"},
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: name, UID: "job", Controller: new(true)}},
-	}}
+	}
 	require.NoError(d.t, d.w.Child.Create(d.t.Context(), pod))
 	d.w.Pass(15 * time.Second)
 	return func() *corev1.Pod {
@@ -34,7 +34,7 @@ func (d hostFixture) runJobPod(name string, volumes ...corev1.Volume) func() *co
 	}
 }
 
-var claimedDisk = corev1.Volume{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "disk"}}}
+var claimedDisk = corev1.Volume{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "disk"}}
 
 func disruptionOf(pod *corev1.Pod) drain.Disruption {
 	for _, c := range pod.Status.Conditions {

@@ -17,7 +17,7 @@ import (
 // Installer returns the DaemonSet that the child cluster of a new World has.
 func Installer() *appsv1.DaemonSet {
 	const name = "5spot-reclaim-agent"
-	return &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: name, Labels: map[string]string{"app.kubernetes.io/name": name}}}
+	return &appsv1.DaemonSet{Namespace: reclaim.Namespace, Name: name, Labels: map[string]string{"app.kubernetes.io/name": name}}
 }
 
 // DeleteInstaller deletes the DaemonSet. Its pods uninstall the agents of the hosts, which report that

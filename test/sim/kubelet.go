@@ -80,9 +80,9 @@ func (k *k0s) report() {
 
 func (k *k0s) newNode() *corev1.Node {
 	return &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: k.h.nodeName, Labels: map[string]string{machineNameLabel: k.machine}},
-		Spec:       corev1.NodeSpec{ProviderID: k.providerID, Taints: k.taints()},
-		Status:     corev1.NodeStatus{Conditions: readiness(corev1.ConditionFalse), NodeInfo: corev1.NodeSystemInfo{MachineID: "id-of-" + k.h.Name, KubeletVersion: text(k.config, "spec", "version")}},
+		Name: k.h.nodeName, Labels: map[string]string{machineNameLabel: k.machine},
+		Spec:   corev1.NodeSpec{ProviderID: k.providerID, Taints: k.taints()},
+		Status: corev1.NodeStatus{Conditions: readiness(corev1.ConditionFalse), NodeInfo: corev1.NodeSystemInfo{MachineID: "id-of-" + k.h.Name, KubeletVersion: text(k.config, "spec", "version")}},
 	}
 }
 

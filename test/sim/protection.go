@@ -12,7 +12,7 @@ import (
 
 // KubeRouter returns the DaemonSet of the network plugin that the child cluster of a new World has.
 func KubeRouter() *appsv1.DaemonSet {
-	router := &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "kube-router"}}
+	router := &appsv1.DaemonSet{Namespace: metav1.NamespaceSystem, Name: "kube-router"}
 	router.Spec.Template.Spec.Containers = []corev1.Container{{Name: "kube-router"}}
 	return router
 }
@@ -21,10 +21,10 @@ func KubeRouter() *appsv1.DaemonSet {
 // They refuse nothing there.
 func PodSecurity() (objects []client.Object) {
 	for _, policy := range protection.Policies() {
-		objects = append(objects, &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: policy.Name}},
+		objects = append(objects, &admissionv1.ValidatingAdmissionPolicy{Name: policy.Name},
 			&admissionv1.ValidatingAdmissionPolicyBinding{
-				ObjectMeta: metav1.ObjectMeta{Name: policy.Binding},
-				Spec:       admissionv1.ValidatingAdmissionPolicyBindingSpec{PolicyName: policy.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny}},
+				Name: policy.Binding,
+				Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{PolicyName: policy.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny}},
 			})
 	}
 	return objects

@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -77,7 +76,7 @@ type Edit = func(*v1beta1.ScheduledMachine)
 // Its schedule is always open, and Program takes it out.
 func NewScheduledMachine(name string, edits ...Edit) *v1beta1.ScheduledMachine {
 	sm := &v1beta1.ScheduledMachine{
-		ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: name},
+		Namespace: Namespace, Name: name,
 		Spec: v1beta1.ScheduledMachineSpec{
 			ClusterName: ClusterName,
 			Schedule:    v1beta1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC", Enabled: new(true)},

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -88,9 +87,9 @@ func (s *scheduler) fill(name string) {
 	for range s.w.byNode[name].Capacity - len(staying) {
 		s.created++
 		_, _ = s.w.child.Create(&corev1.Pod{ // the name is new
-			ObjectMeta: metav1.ObjectMeta{Namespace: PodNamespace, Name: name + "-" + strconv.Itoa(s.created), Labels: map[string]string{"app": "work"}},
-			Spec:       corev1.PodSpec{NodeName: name},
-			Status:     corev1.PodStatus{Phase: corev1.PodRunning},
+			Namespace: PodNamespace, Name: name + "-" + strconv.Itoa(s.created), Labels: map[string]string{"app": "work"},
+			Spec:   corev1.PodSpec{NodeName: name},
+			Status: corev1.PodStatus{Phase: corev1.PodRunning},
 		})
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -126,7 +125,7 @@ func newWorld(t *testing.T, o Options) *World {
 	cluster.SetNamespace(Namespace)
 	cluster.SetName(ClusterName)
 	require.NoError(t, w.Management.Create(t.Context(), cluster))
-	require.NoError(t, w.Child.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system"}}))
+	require.NoError(t, w.Child.Create(t.Context(), &corev1.Namespace{Name: "kube-system"}))
 	for _, object := range append(PodSecurity(), Installer(), KubeRouter()) {
 		require.NoError(t, w.Child.Create(t.Context(), object))
 	}

@@ -101,7 +101,7 @@ func TestObjects_SurviveTheCRDs(t *testing.T) {
 	c, err := client.New(server.Config, client.Options{FieldValidation: metav1.FieldValidationStrict})
 	require.NoError(t, err)
 	eachWith(t, "ScheduledMachine", func(t *testing.T, _ string, all objects, _ *v1beta1.ScheduledMachine) {
-		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "stored-"}}
+		namespace := &corev1.Namespace{GenerateName: "stored-"}
 		require.NoError(t, c.Create(t.Context(), namespace))
 		for kind, want := range all {
 			if strings.HasSuffix(want.GroupVersionKind().Group, v1beta1.GroupVersion.Group) {

@@ -44,8 +44,8 @@ func (d description) index() (v1.ImageIndex, error) {
 			return nil, fmt.Errorf("building the image for %s: %w", b.architecture, err)
 		}
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
-			Add:        image,
-			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: b.architecture}},
+			Add:      image,
+			Platform: &v1.Platform{OS: "linux", Architecture: b.architecture},
 		})
 	}
 	return index, nil

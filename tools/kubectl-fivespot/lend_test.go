@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/ssh"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/yaml"
@@ -73,7 +72,7 @@ func TestLend_CopiesTheOwnAddressUnchanged(t *testing.T) {
 func TestLend_CopiesModelWithoutItsState(t *testing.T) {
 	api := withModel(t)
 	model := stored(t, api, "ws-1")
-	model.Spec.KillSwitch, model.Spec.Schedule.Enabled = true, ptr.To(false)
+	model.Spec.KillSwitch, model.Spec.Schedule.Enabled = true, new(false)
 	require.NoError(t, api.Update(t.Context(), model))
 	hosts := "name,address\n"
 	for i := range 200 {

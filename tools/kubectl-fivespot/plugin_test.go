@@ -51,7 +51,7 @@ func reclaimed(at time.Time, reason string) func(*v1beta1.ScheduledMachine) {
 		sm.Status.Phase = v1beta1.PhaseDisabled
 		sm.Status.Reclaim = &v1beta1.ReclaimStatus{
 			ID: "r-" + sm.Name, Reason: reason, RequestedAt: metav1.NewMicroTime(at), ReturnsAt: &returnsAt,
-			Removal: v1beta1.Removal{NodeName: sm.Name, ObservedAt: metav1.NewMicroTime(at.Add(10 * time.Millisecond))},
+			NodeName: sm.Name, ObservedAt: metav1.NewMicroTime(at.Add(10 * time.Millisecond)),
 		}
 	}
 }

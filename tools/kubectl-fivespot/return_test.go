@@ -9,7 +9,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
@@ -29,11 +28,11 @@ func TestReturn_IgnoresAfterReclaim(t *testing.T) {
 	}{
 		"Return": {change: func(*v1beta1.ScheduledMachine) {}},
 		"Hold":   {change: func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.Hold }},
-		"DisableSchedule": {enabled: ptr.To(true), change: func(sm *v1beta1.ScheduledMachine) {
-			sm.Spec.AfterReclaim, sm.Spec.Schedule.Enabled = v1beta1.DisableSchedule, ptr.To(false)
+		"DisableSchedule": {enabled: new(true), change: func(sm *v1beta1.ScheduledMachine) {
+			sm.Spec.AfterReclaim, sm.Spec.Schedule.Enabled = v1beta1.DisableSchedule, new(false)
 			sm.Status.Reclaim.ScheduleDisabledAt = &metav1.MicroTime{Time: noon}
 		}},
-		"a schedule that a person disabled": {enabled: ptr.To(false), change: func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) }},
+		"a schedule that a person disabled": {enabled: new(false), change: func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(false) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			api := newAPI(machine("ws-1", reclaimed(hours(-1), "process-match: java"), tt.change))

@@ -42,13 +42,13 @@ func TestCommands_OnAPIServer(t *testing.T) {
 
 	firstHour(t, s, cp)
 	for _, namespace := range []string{"team-a", "team-b"} {
-		require.NoError(t, s.admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
+		require.NoError(t, s.admin.Create(t.Context(), &corev1.Namespace{Name: namespace}))
 		s.reclaimed(t, namespace)
 	}
 	require.NoError(t, s.admin.Create(t.Context(), &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "owner"},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: editRole},
-		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "User", Name: "owner"}},
+		Namespace: "team-a", Name: "owner",
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: editRole},
+		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "User", Name: "owner"}},
 	}))
 	require.Eventually(t, func() bool {
 		_, err := s.run(t, "status", "-n=team-a")
@@ -126,7 +126,7 @@ func (s *server) reclaimed(t *testing.T, namespace string) {
 	sm.Spec.Schedule = v1beta1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC", Enabled: &disabled}
 	require.NoError(t, s.admin.Create(t.Context(), sm))
 	sm.Status.Reclaim = &v1beta1.ReclaimStatus{
-		ID: "r-1", Reason: "process-match: java", RequestedAt: now, ScheduleDisabledAt: &now, Removal: v1beta1.Removal{ObservedAt: now},
+		ID: "r-1", Reason: "process-match: java", RequestedAt: now, ScheduleDisabledAt: &now, ObservedAt: now,
 	}
 	require.NoError(t, s.admin.Status().Update(t.Context(), sm))
 }

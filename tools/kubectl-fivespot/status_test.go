@@ -5,7 +5,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 )
@@ -77,10 +76,10 @@ func TestReturns_ExplainsWait(t *testing.T) {
 		"is back":                                      func(sm *v1beta1.ScheduledMachine) { sm.Status.Phase = v1beta1.PhaseActive },
 		"with kubectl fivespot return":                 func(sm *v1beta1.ScheduledMachine) { sm.Spec.AfterReclaim = v1beta1.DisableSchedule },
 		"when spec.killSwitch is false":                func(sm *v1beta1.ScheduledMachine) { sm.Spec.KillSwitch = true },
-		"when spec.schedule.enabled is true":           func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = ptr.To(false) },
+		"when spec.schedule.enabled is true":           func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Enabled = new(false) },
 		"when spec.schedule is corrected":              func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule.Timezone = "Mars" },
 		"never: its schedule does not open again":      func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule = v1beta1.Schedule{} },
-		"when spec.enabled is true":                    func(sm *v1beta1.ScheduledMachine) { sm.Spec.Enabled = ptr.To(false) },
+		"when spec.enabled is true":                    func(sm *v1beta1.ScheduledMachine) { sm.Spec.Enabled = new(false) },
 		"from 2026-12-17 22:00, when nights is active": func(sm *v1beta1.ScheduledMachine) { sm.Spec.Schedule = nights },
 		"2026-12-17 23:00": func(sm *v1beta1.ScheduledMachine) {
 			sm.Spec.Schedule, sm.Status.NextActivation = nights, &metav1.Time{Time: hours(11)}

@@ -50,7 +50,7 @@ func TestTimeline_ExplainsStepsWithoutATime(t *testing.T) {
 
 func TestLastRemoval_IsTheLaterOne(t *testing.T) {
 	at := func(n float64) metav1.MicroTime { return metav1.NewMicroTime(hours(n)) }
-	reclaim := &v1beta1.ReclaimStatus{Reason: "java", RequestedAt: at(0), Removal: v1beta1.Removal{ObservedAt: at(0)}}
+	reclaim := &v1beta1.ReclaimStatus{Reason: "java", RequestedAt: at(0), ObservedAt: at(0)}
 	for want, termination := range map[string]*v1beta1.Removal{
 		"java": {ObservedAt: at(-1)}, "spec.killSwitch": {ObservedAt: at(1)},
 	} {

@@ -42,7 +42,7 @@ func newFixture(t *testing.T) *fixture {
 	user, err := cp.User(installer)
 	require.NoError(t, err)
 	f := &fixture{t: t, cp: cp, admin: admin}
-	f.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: reclaim.Namespace}})
+	f.create(&corev1.Namespace{Name: reclaim.Namespace})
 	for _, o := range f.rights() {
 		f.create(o)
 	}
@@ -97,12 +97,12 @@ func (f *fixture) read() (v View) {
 }
 
 func ownNode() *corev1.Node {
-	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "ws-1", Labels: map[string]string{"a": "1"}}}
+	return &corev1.Node{Name: "ws-1", Labels: map[string]string{"a": "1"}}
 }
 
 func ownSet() *appsv1.DaemonSet {
 	labels := map[string]string{"app": "agent"}
-	return &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: "agent"}, Spec: appsv1.DaemonSetSpec{
+	return &appsv1.DaemonSet{Namespace: reclaim.Namespace, Name: "agent", Spec: appsv1.DaemonSetSpec{
 		Selector: &metav1.LabelSelector{MatchLabels: labels},
 		Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{
 			NodeSelector: map[string]string{"a": "1"}, Containers: []corev1.Container{{Name: "c", Image: "i"}}}},
@@ -110,7 +110,7 @@ func ownSet() *appsv1.DaemonSet {
 }
 
 func ownConfig() *corev1.ConfigMap {
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: "reclaim-agent-ws-1"},
+	return &corev1.ConfigMap{Namespace: reclaim.Namespace, Name: "reclaim-agent-ws-1",
 		Data: map[string]string{reclaim.ConfigKey: "text"}}
 }
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -107,7 +106,7 @@ func (b bench) patchAlone(w *workstation.Fixture, pause time.Duration) []time.Du
 			reclaim.AnnotationReason, reclaim.ProcessMatch(needle), reclaim.AnnotationRequestedAt, time.Now().UTC().Format(time.RFC3339Nano))
 		time.Sleep(pause)
 		began := time.Now()
-		b.OK(kubelet.Patch(b.Ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: w.Name}}, client.RawPatch(types.MergePatchType, patch)))
+		b.OK(kubelet.Patch(b.Ctx, &corev1.Node{Name: w.Name}, client.RawPatch(types.MergePatchType, patch)))
 		return time.Since(began)
 	})
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -43,7 +42,7 @@ func start(parent report.Bench, program string, hosts *stubk0smotron.Options) be
 	parent.OK(err)
 	parent.Cleanup(func() { parent.OK(env.Stop()) })
 	b := bench{Bench: parent, env: env, metrics: process.FreeAddress()}
-	b.OK(env.Admin.Create(b.Ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "5spot-system"}}))
+	b.OK(env.Admin.Create(b.Ctx, &corev1.Namespace{Name: "5spot-system"}))
 	if program == "" {
 		program = env.Management.File("5spot-controller")
 		b.OK(controlplane.Build(b.Ctx, program, "./cmd/5spot-controller"))

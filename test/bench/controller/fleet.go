@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -50,7 +49,7 @@ func named(namespace, prefix string, n int) (all []lent) {
 	return all
 }
 
-func nodeOf(l lent) *corev1.Node { return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: l.Name}} }
+func nodeOf(l lent) *corev1.Node { return &corev1.Node{Name: l.Name} }
 
 func scheduledMachineOf(l lent) *v1beta1.ScheduledMachine {
 	sm := testenv.ScheduledMachine(l.Name, l.Name+".invalid", "java")
@@ -85,7 +84,7 @@ func startFleet(b report.Bench, program string, machines int) fleet {
 
 // addCluster creates a Cluster, and returns a file with its kubeconfig.
 func (f fleet) addCluster(namespace string, kubeconfig []byte) string {
-	f.OK(f.env.Admin.Create(f.Ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
+	f.OK(f.env.Admin.Create(f.Ctx, &corev1.Namespace{Name: namespace}))
 	f.OK(stubk0smotron.CreateCluster(f.Ctx, f.env.Admin, types.NamespacedName{Namespace: namespace, Name: childName}, kubeconfig))
 	file := f.env.Child.File(namespace + ".kubeconfig")
 	f.OK(os.WriteFile(file, kubeconfig, 0o600))

@@ -22,9 +22,9 @@ const heartbeatInterval = 10 * time.Second
 // register creates a Ready Node of realistic size, which mostly consists of images.
 func (f fleet) register(l lent) error {
 	node := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: l.Name, Labels: map[string]string{
+		Name: l.Name, Labels: map[string]string{
 			clusterLabel: l.Namespace, corev1.LabelHostname: l.Name, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64",
-		}},
+		},
 		Spec: corev1.NodeSpec{ProviderID: "remote-machine://192.0.2.1:22"},
 		Status: corev1.NodeStatus{
 			Addresses:  []corev1.NodeAddress{{Type: corev1.NodeHostName, Address: l.Name}},
@@ -77,8 +77,8 @@ func (f fleet) heartbeat(machines []lent, nth int, stop <-chan struct{}) (err er
 
 func (f fleet) renew(l lent) error {
 	lease := &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{Namespace: corev1.NamespaceNodeLease, Name: l.Name},
-		Spec:       coordinationv1.LeaseSpec{HolderIdentity: &l.Name, LeaseDurationSeconds: new(int32(40))},
+		Namespace: corev1.NamespaceNodeLease, Name: l.Name,
+		Spec: coordinationv1.LeaseSpec{HolderIdentity: &l.Name, LeaseDurationSeconds: new(int32(40))},
 	}
 	err := f.env.ChildAdmin.Patch(f.Ctx, lease.DeepCopy(), merge(`{"spec":{"renewTime":%q}}`, time.Now().UTC().Format(metav1.RFC3339Micro)))
 	if apierrors.IsNotFound(err) {

@@ -19,8 +19,8 @@ func (b bench) fill(nodes ...lent) (empty func()) {
 	for _, l := range nodes {
 		b.OK(each(writers, named(metav1.NamespaceDefault, l.Name, podsPerNode), func(pod types.NamespacedName) error {
 			return b.env.ChildAdmin.Create(b.Ctx, &corev1.Pod{
-				ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name},
-				Spec:       corev1.PodSpec{NodeName: l.Name, Containers: []corev1.Container{{Name: "main", Image: "registry.example.org/main"}}},
+				Namespace: pod.Namespace, Name: pod.Name,
+				Spec: corev1.PodSpec{NodeName: l.Name, Containers: []corev1.Container{{Name: "main", Image: "registry.example.org/main"}}},
 			})
 		}))
 	}

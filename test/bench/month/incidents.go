@@ -8,7 +8,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1beta1"
@@ -114,11 +113,9 @@ func removeInvalidEntry(h *sim.Host) {
 
 func leaveConfigMap(t *testing.T, w *sim.World, h *sim.Host) {
 	require.NoError(t, w.Child.Create(t.Context(), &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(h.Name),
-			Labels: map[string]string{reclaim.LabelProjectedBy: "lost", v1beta1.ScheduledMachineLabel: h.Name},
-		},
-		Data: map[string]string{reclaim.ConfigKey: `match_commands = ["other"]`},
+		Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(h.Name),
+		Labels: map[string]string{reclaim.LabelProjectedBy: "lost", v1beta1.ScheduledMachineLabel: h.Name},
+		Data:   map[string]string{reclaim.ConfigKey: `match_commands = ["other"]`},
 	}))
 }
 

@@ -15,7 +15,7 @@ import (
 func TestMonth_NoPodsOnceTheInstallerIsDeleted(t *testing.T) {
 	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
-	o := options{Options: sim.Options{Seed: 1, Start: sim.Monday().Truncate(24 * time.Hour)}, machines: 5, days: days}
+	o := options{Seed: 1, Start: sim.Monday().Truncate(24 * time.Hour), machines: 5, days: days}
 	if testing.Short() {
 		o.days = 3
 	}

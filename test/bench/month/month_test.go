@@ -8,13 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"5spot.finos.org/node-reclaim/test/framework/slow"
-	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 func TestMonth_KeepsInvariants(t *testing.T) {
 	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
-	o := options{Options: sim.Options{Seed: 1, Faults: true}, machines: 5, days: days}
+	o := options{Seed: 1, Faults: true, machines: 5, days: days}
 	if testing.Short() {
 		o.days = 7
 	}
@@ -27,7 +26,7 @@ func TestMonth_KeepsInvariants(t *testing.T) {
 func TestMonth_FieldsLendTheNightOfDesktopsThatSuspend(t *testing.T) {
 	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
-	o := options{Options: sim.Options{Seed: 1}, office: office{suspendAfter: 20 * time.Minute, neverClose: 1}, machines: 3, days: 3}
+	o := options{Seed: 1, suspendAfter: 20 * time.Minute, neverClose: 1, machines: 3, days: 3}
 	require.Zero(t, simulate(t, o).NightLent)
 	o.wake, o.whileLocked = true, true
 	r := simulate(t, o)
@@ -45,7 +44,7 @@ func TestMonth_SameSeedGivesTheSameRun(t *testing.T) {
 	slow.Test(t, "simulates days or weeks")
 	t.Parallel()
 	run := func(seed uint64) report {
-		r := simulate(t, options{Options: sim.Options{Seed: seed, Faults: true, Trace: "ws-01"}, machines: 3, days: 3})
+		r := simulate(t, options{Seed: seed, Faults: true, Trace: "ws-01", machines: 3, days: 3})
 		r.Story = regexp.MustCompile(`.*  log .*\n`).ReplaceAllString(r.Story, "") // goroutines log in any order
 		return r
 	}

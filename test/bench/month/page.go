@@ -86,7 +86,7 @@ type invariantResult struct {
 
 func invariants(t *testing.T, seeds, machines int) invariantResult {
 	result := invariantResult{Runs: seeds, Machines: machines, Rules: sim.Rules()}
-	for _, r := range simulateSeeds(t, options{name: "with faults", Options: sim.Options{Seed: 1, Faults: true}, machines: machines, days: days}, seeds) {
+	for _, r := range simulateSeeds(t, options{name: "with faults", Seed: 1, Faults: true, machines: machines, days: days}, seeds) {
 		result.Reclaims += r.Reclaims
 	}
 	return result

@@ -127,7 +127,7 @@ func (r report) workRow(name string) string {
 // compareWork fails the run unless the sample does all work in time, with half the hours awake.
 func compareWork(t *testing.T, machines, days int) (without, with report) {
 	o := options{
-		Options: sim.Options{Seed: 1}, office: office{suspendAfter: 20 * time.Minute},
+		Seed: 1, suspendAfter: 20 * time.Minute,
 		wake: true, whileLocked: true, ReturnAfter: "1h", work: true, machines: machines, days: days,
 	}
 	without = simulate(t, o)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -43,7 +44,7 @@ func (c *Cleanup) Run(run func(context.Context) error) {
 // Stop calls all functions, the last one first.
 func (c *Cleanup) Stop() error {
 	var errs []error
-	for i := len(*c) - 1; i >= 0; i-- {
+	for i := range slices.Backward(*c) {
 		errs = append(errs, (*c)[i]())
 	}
 	*c = nil

@@ -36,11 +36,9 @@ type kubelet struct {
 func (k *kubelet) register(ctx context.Context, address, providerID string) error {
 	machineID := sha256.Sum256([]byte(address))
 	_, err := k.client.CoreV1().Nodes().Create(ctx, &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{
-			Name:   k.node,
-			Labels: map[string]string{machineNameLabel: k.node, corev1.LabelHostname: k.node, corev1.LabelOSStable: "linux"},
-		},
-		Spec: corev1.NodeSpec{ProviderID: providerID},
+		Name:   k.node,
+		Labels: map[string]string{machineNameLabel: k.node, corev1.LabelHostname: k.node, corev1.LabelOSStable: "linux"},
+		Spec:   corev1.NodeSpec{ProviderID: providerID},
 		Status: corev1.NodeStatus{
 			Addresses:  []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: address}},
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady", LastTransitionTime: metav1.Now()}},

@@ -76,8 +76,8 @@ func mergePatch(format string, args ...any) client.Patch {
 // capiSecret returns a Secret in the format of Cluster API.
 func capiSecret(namespace, name, cluster string, value []byte) *corev1.Secret {
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{clusterNameLabel: cluster}},
-		Type:       "cluster.x-k8s.io/secret",
-		Data:       map[string][]byte{"value": value},
+		Namespace: namespace, Name: name, Labels: map[string]string{clusterNameLabel: cluster},
+		Type: "cluster.x-k8s.io/secret",
+		Data: map[string][]byte{"value": value},
 	}
 }

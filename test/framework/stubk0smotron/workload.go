@@ -20,8 +20,8 @@ func (p Pods) create(ctx context.Context, admin kubernetes.Interface, machine cl
 	pods := admin.CoreV1().Pods(metav1.NamespaceDefault)
 	for i := range p.Count {
 		pod := &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%.5s-%d", p.Name, machine.GetUID(), i), Labels: p.Labels},
-			Spec:       corev1.PodSpec{NodeName: machine.GetName(), Containers: []corev1.Container{{Name: "main", Image: "example.test/main"}}},
+			Name: fmt.Sprintf("%s-%.5s-%d", p.Name, machine.GetUID(), i), Labels: p.Labels,
+			Spec: corev1.PodSpec{NodeName: machine.GetName(), Containers: []corev1.Container{{Name: "main", Image: "example.test/main"}}},
 		}
 		if _, err := pods.Create(ctx, pod, metav1.CreateOptions{}); client.IgnoreAlreadyExists(err) != nil {
 			return err
@@ -41,8 +41,8 @@ func (p Pods) create(ctx context.Context, admin kubernetes.Interface, machine cl
 func (p Pods) forbidEviction(ctx context.Context, admin kubernetes.Interface) error {
 	budgets := admin.PolicyV1().PodDisruptionBudgets(metav1.NamespaceDefault)
 	_, err := budgets.Create(ctx, &policyv1.PodDisruptionBudget{
-		ObjectMeta: metav1.ObjectMeta{Name: p.Name},
-		Spec:       policyv1.PodDisruptionBudgetSpec{MaxUnavailable: new(intstr.FromInt32(0)), Selector: &metav1.LabelSelector{MatchLabels: p.Labels}},
+		Name: p.Name,
+		Spec: policyv1.PodDisruptionBudgetSpec{MaxUnavailable: new(intstr.FromInt32(0)), Selector: &metav1.LabelSelector{MatchLabels: p.Labels}},
 	}, metav1.CreateOptions{})
 	if client.IgnoreAlreadyExists(err) != nil {
 		return err

@@ -50,7 +50,7 @@ func bootstrap(t testing.TB, dir, include string) {
 	require.NoError(t, err, "debootstrap needs a Debian mirror: %s", out)
 	WriteFiles(t, dir, map[string]string{"etc/machine-id": ""})       // each node gets its own at boot
 	require.NoError(t, os.Remove(filepath.Join(dir, "etc/hostname"))) // contains the name of this machine
-	for _, unit := range strings.Fields(masked) {
+	for unit := range strings.FieldsSeq(masked) {
 		err := os.Symlink("/dev/null", filepath.Join(dir, "etc/systemd/system", unit))
 		require.True(t, err == nil || os.IsExist(err), "%v", err)
 	}

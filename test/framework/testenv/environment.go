@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -151,7 +150,7 @@ func (l *Environment) startControlPlane(o controlplane.Options) (*controlplane.C
 }
 
 func (l *Environment) startHosts(ctx context.Context, o Options) error {
-	err := l.Admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}})
+	err := l.Admin.Create(ctx, &corev1.Namespace{Name: Namespace})
 	if err != nil {
 		return err
 	}

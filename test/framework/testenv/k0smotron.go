@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"5spot.finos.org/node-reclaim/test/framework/process"
 )
@@ -39,8 +38,8 @@ func (l *Environment) startK0smotron(ctx context.Context, program string) error 
 	}
 	l.Add(l.K0smotron.Stop)
 	return errors.Join(l.K0smotron.AwaitReady("http://"+health+"/readyz"), l.Admin.Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: Cluster + "-ca"},
-		Data:       map[string][]byte{corev1.TLSCertKey: l.Child.Config.CAData},
+		Namespace: Namespace, Name: Cluster + "-ca",
+		Data: map[string][]byte{corev1.TLSCertKey: l.Child.Config.CAData},
 	}))
 }
 

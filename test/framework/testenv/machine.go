@@ -1,7 +1,6 @@
 package testenv
 
 import (
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
@@ -11,7 +10,7 @@ import (
 // always active.
 func ScheduledMachine(name, address string, killIfCommands ...string) *v1beta1.ScheduledMachine {
 	return &v1beta1.ScheduledMachine{
-		ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: name},
+		Namespace: Namespace, Name: name,
 		Spec: v1beta1.ScheduledMachineSpec{
 			ClusterName: Cluster,
 			Schedule:    v1beta1.Schedule{DaysOfWeek: []string{"mon-sun"}, HoursOfDay: []string{"0-23"}, Timezone: "UTC"},

@@ -6,7 +6,6 @@ import (
 	"net"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // Webhook is an admission webhook for writes of Nodes whose backend accepts connections and never
@@ -28,14 +27,14 @@ func NewWebhook() (*Webhook, error) {
 	url, seconds := "https://"+listener.Addr().String(), int32(5)
 	ignore, none := admissionv1.Ignore, admissionv1.SideEffectClassNone
 	w := &Webhook{listener: listener, called: make(chan struct{}), Config: &admissionv1.ValidatingWebhookConfiguration{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "admissionregistration.k8s.io/v1", Kind: "ValidatingWebhookConfiguration"},
-		ObjectMeta: metav1.ObjectMeta{Name: "silent"},
+		APIVersion: "admissionregistration.k8s.io/v1", Kind: "ValidatingWebhookConfiguration",
+		Name: "silent",
 		Webhooks: []admissionv1.ValidatingWebhook{{
 			Name: "silent.example.org", ClientConfig: admissionv1.WebhookClientConfig{URL: &url}, FailurePolicy: &ignore,
 			TimeoutSeconds: &seconds, SideEffects: &none, AdmissionReviewVersions: []string{"v1"},
 			Rules: []admissionv1.RuleWithOperations{{
 				Operations: []admissionv1.OperationType{admissionv1.Update},
-				Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{"nodes"}},
+				APIGroups:  []string{""}, APIVersions: []string{"v1"}, Resources: []string{"nodes"},
 			}},
 		}},
 	}}

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -90,7 +89,7 @@ func (w *Workstation) Leave() error { return os.Remove(w.Kubeconfig()) }
 
 // Register creates the Node, like the kubelet.
 func (w *Workstation) Register(ctx context.Context) (*corev1.Node, error) {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: w.Name}}
+	n := &corev1.Node{Name: w.Name}
 	kubelet, err := client.New(w.Kubelet, client.Options{})
 	if err != nil {
 		return nil, err
@@ -137,7 +136,7 @@ func (w *Workstation) Clear(ctx context.Context) error {
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:null,%q:null,%q:null}}}`,
 		reclaim.AnnotationRequested, reclaim.AnnotationReason, reclaim.AnnotationRequestedAt))
 	return process.Await(ctx, waitTimeout, poll, "the removal of the request", func(ctx context.Context) (bool, error) {
-		n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: w.Name}}
+		n := &corev1.Node{Name: w.Name}
 		return w.Admin.Patch(ctx, n, patch) == nil, nil
 	})
 }

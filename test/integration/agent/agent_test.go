@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -181,7 +180,7 @@ func reportsWhatRuns(l *lent, command string) {
 	l.awaitText(reported)
 
 	l.stop()
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: l.Name}}
+	n := &corev1.Node{Name: l.Name}
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:null}}}`, reclaim.AnnotationAgentState))
 	require.NoError(l.t, l.Admin.Patch(l.t.Context(), n, patch)) // so that the next state is that of the new process
 	l.start()

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -101,7 +100,7 @@ func (s *environment) join() {
 
 func (s *environment) node() *corev1.Node {
 	s.t.Helper()
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName}}
+	n := &corev1.Node{Name: nodeName}
 	require.NoError(s.t, client.IgnoreNotFound(s.admin.Get(context.Background(), client.ObjectKeyFromObject(n), n)))
 	return n
 }
@@ -142,7 +141,7 @@ func (s *environment) awaitFiles(want map[string]string) {
 }
 
 func (s *environment) configMap() *corev1.ConfigMap {
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(nodeName)},
+	return &corev1.ConfigMap{Namespace: reclaim.Namespace, Name: reclaim.ConfigMapName(nodeName),
 		Data: map[string]string{reclaim.ConfigKey: java}}
 }
 

@@ -86,7 +86,7 @@ func (p *pod) pid() (pid int) {
 	leader := strconv.Itoa(p.host.Leader())
 	require.Eventually(p.t, func() bool {
 		children, _ := os.ReadFile("/proc/" + leader + "/task/" + leader + "/children")
-		for _, child := range strings.Fields(string(children)) {
+		for child := range strings.FieldsSeq(string(children)) {
 			argv, _ := os.ReadFile("/proc/" + child + "/cmdline")
 			if string(argv) == image+"\x00sync\x00" {
 				pid, _ = strconv.Atoi(child)

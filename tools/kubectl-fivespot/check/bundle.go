@@ -13,7 +13,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/internal/version"
@@ -93,7 +92,7 @@ func (c *Checker) addController(ctx context.Context, files map[string]any, d *ap
 	}
 	for _, pod := range pods.Items {
 		files[d.Namespace+"/"+pod.Name+".json"] = pod.Status
-		log, failed := api.GetLogs(pod.Name, &corev1.PodLogOptions{Container: container.Name, TailLines: ptr.To(logLines), LimitBytes: ptr.To(logBytes)}).DoRaw(ctx)
+		log, failed := api.GetLogs(pod.Name, &corev1.PodLogOptions{Container: container.Name, TailLines: new(logLines), LimitBytes: new(logBytes)}).DoRaw(ctx)
 		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("log of %s: %w", pod.Name, failed))
 			continue

@@ -10,7 +10,6 @@ import (
 	"golang.org/x/crypto/ssh"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -42,7 +41,7 @@ func TestSSHKeyInUse_RequiresAPrivateKeyWithoutPassphrase(t *testing.T) {
 		"a public key":            {ssh.MarshalAuthorizedKey(public), unusable},
 	} {
 		t.Run(name, func(t *testing.T) {
-			secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "old"}, Data: map[string][]byte{"value": tt.value}}
+			secret := &corev1.Secret{Name: "old", Data: map[string][]byte{"value": tt.value}}
 			c := &Checker{Client: fake.NewClientBuilder().WithRESTMapper(mapper).WithObjects(remote.DeepCopy(), secret).Build()}
 			require.Contains(t, fmt.Sprint(c.sshKeyInUse(t.Context(), &sm)), tt.want)
 		})
