@@ -4,4 +4,4 @@
 # tests and the tools are built like this, and share the compiled packages. Releases and benchmarks
 # are not. Without -buildvcs=false, Go would run git, which fails in a clone of another user.
 GOFLAGS="$(go env GOFLAGS) -trimpath -buildvcs=false -gcflags=all=-dwarf=false '-gcflags=...k8s.io/...=-dwarf=false -l'" \
-CGO_ENABLED=0 GOGC=400 exec "$@"
+  CGO_ENABLED=0 GOGC=400 exec "$@"

@@ -63,7 +63,6 @@ for argument; do
 done
 exec env PATH="${PATH#*:}" runc "$@"
 SCRIPT
-
 # eviction_flags makes the kubelet evict pods when half of the disk space that is free now is used.
 # The threshold is a soft one, which leaves the hard ones of k0s and of a worker profile in force.
 eviction_flags() {
