@@ -194,6 +194,8 @@ release_of() {
 
 @test "verify-release builds with the time zone rules of the release, not those of this computer" {
   type -P jq || cannot "needs jq"
+  mkdir -p tools/release
+  touch tools/release/go.mod
   stub go ''
   stub rebuild 'cat "$TZDIR/tzdata.zi" >used; cp -r release "$2"'
   cp ../bin/rebuild hack/release.sh

@@ -75,7 +75,7 @@ func TestExchangeKeys_ReturnsTheProvenKeyOfThePreferredType(t *testing.T) {
 	require.Equal(t, keyOf(ed.PublicKey()), exchangeWith(t, "", old, ec, ed))
 	require.Zero(t, exchangeWith(t, "", impostor{newEd25519(), ed.PublicKey()}))
 
-	certificate := &ssh.Certificate{Key: ec.PublicKey(), CertType: ssh.HostCert}
+	certificate := &ssh.Certificate{Key: ec.PublicKey(), CertType: ssh.HostCert, ValidPrincipals: []string{"ws-1"}}
 	require.NoError(t, certificate.SignCert(rand.Reader, ed))
 	require.Equal(t, keyOf(ec.PublicKey()), exchangeWith(t, "", must(ssh.NewCertSigner(certificate, ec))))
 }
@@ -88,7 +88,7 @@ func TestExchangeKeys_FindsThePreferredTypeAmongCertificates(t *testing.T) {
 	}
 	var certified []ssh.Signer
 	for _, key := range keys {
-		certificate := &ssh.Certificate{Key: key.PublicKey(), CertType: ssh.HostCert}
+		certificate := &ssh.Certificate{Key: key.PublicKey(), CertType: ssh.HostCert, ValidPrincipals: []string{"ws-1"}}
 		require.NoError(t, certificate.SignCert(rand.Reader, authority))
 		certified = append(certified, must(ssh.NewCertSigner(certificate, key)))
 	}

@@ -81,5 +81,5 @@ func TestLend_WhileLockedReturnsAfterAnHourUnlessGiven(t *testing.T) {
 		require.Equal(t, want == "1h", strings.Contains(notes, "--lend-while-locked sets returnAfter: 1h"), notes)
 	}
 	help, _ := dryRun(t, "", "--help")
-	require.Regexp(t, "--lend-while-locked +.*returnAfter: 1h", help)
+	require.Regexp(t, `--lend-while-locked\S* +.*returnAfter: 1h`, help)
 }
