@@ -73,12 +73,20 @@ quick_with_bats() {
   await $!
 }
 
-# Two packages are left out, because their tests take minutes and their code has no goroutines.
 race() {
-  local packages=("$@")
-  (($#)) || mapfile -t packages < <(go list ./test/scenarios ./agent/... ./controller/... | grep -vE '/(hostscripts|schedule)$')
   echo "Compiling and running the tests with the race detector. Each package prints a line when it ends."
-  CGO_ENABLED=1 run pkgname -race "${packages[@]}"
+  CGO_ENABLED=1 run pkgname -race "$@"
+}
+
+# Two packages are left out, because their tests take minutes and their code has no goroutines. The
+# scenarios run one after the other, so two processes take about half of them each.
+race_with_scenarios() {
+  local packages half='^Test[A-G]'
+  mapfile -t packages < <(go list ./agent/... ./controller/... | grep -vE '/(hostscripts|schedule)$')
+  race "${packages[@]}"
+  race -run="$half" ./test/scenarios &
+  race -skip="$half" ./test/scenarios
+  await $!
 }
 
 # list_slow PACKAGE... prints the slow tests in the format of skipped. They identify themselves in a
@@ -125,7 +133,7 @@ PATH=$PATH:$(hack/unpack.sh prometheus || echo /usr/bin) # without it, a test is
 case ${1-} in
   quick) if (($# > 1)); then quick "${@:2}"; else quick_with_bats; fi ;;
   slow) slow "${@:2}" ;;
-  race) race "${@:2}" ;;
+  race) if (($# > 1)); then race "${@:2}"; else race_with_scenarios; fi ;;
   *) echo 'usage: test.sh quick|slow|race [PACKAGE...]' >&2 && exit 2 ;;
 esac
 grep -F "$slow_mark" "$work/skipped" | summarize "Left out; \`make test-slow\` runs these, as root:"
