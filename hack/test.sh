@@ -79,13 +79,13 @@ race() {
 }
 
 # Two packages are left out, because their tests take minutes and their code has no goroutines. The
-# scenarios run one after the other, so two processes take about half of them each.
+# scenarios run one after the other, so two processes share them.
 race_with_scenarios() {
-  local packages half='^Test[A-G]'
+  local packages first='^Test[A-G]'
   mapfile -t packages < <(go list ./agent/... ./controller/... | grep -vE '/(hostscripts|schedule)$')
   race "${packages[@]}"
-  race -run="$half" ./test/scenarios &
-  race -skip="$half" ./test/scenarios
+  race -run="$first" ./test/scenarios &
+  race -skip="$first" ./test/scenarios
   await $!
 }
 
