@@ -151,11 +151,10 @@ func (e *codedError) Unwrap() error { return e.err }
 
 // exitCode returns the exit code of a command line that was accepted.
 func exitCode(err error) int {
-	var coded *codedError
-	switch {
-	case err == nil:
+	if err == nil {
 		return ExitOK
-	case errors.As(err, &coded):
+	}
+	if coded, ok := errors.AsType[*codedError](err); ok {
 		return coded.code
 	}
 	return ExitFailed

@@ -48,10 +48,10 @@ func (e *explained) Unwrap() []error { return []error{e.text, e.cause} }
 // condition. It wraps the original error: log that with Cause. For a rejected request the text only
 // has the HTTP status, because the tenant controls the rest.
 func Explain(err error) error {
-	var known *explained
-	var refused *RefusedError
-	var missing *secretError
-	if err == nil || errors.As(err, &known) || errors.As(err, &refused) || errors.As(err, &missing) || errors.Is(err, ErrConnecting) {
+	_, known := errors.AsType[*explained](err)
+	_, refused := errors.AsType[*RefusedError](err)
+	_, missing := errors.AsType[*secretError](err)
+	if err == nil || known || refused || missing || errors.Is(err, ErrConnecting) {
 		return err
 	}
 	return &explained{text: classify(err), cause: err}
@@ -66,16 +66,16 @@ func Cause(err error) string {
 }
 
 func classify(err error) error {
-	var certificate *tls.CertificateVerificationError
-	var alert tls.AlertError
+	certificate, unverified := errors.AsType[*tls.CertificateVerificationError](err)
+	_, alert := errors.AsType[tls.AlertError](err)
 	switch {
 	case errors.Is(err, ErrTooLarge):
 		return ErrTooLarge
-	case errors.As(err, &certificate) && hasExpired(certificate):
+	case unverified && hasExpired(certificate):
 		return ErrExpired
-	case certificate != nil:
+	case unverified:
 		return ErrUntrusted
-	case apierrors.IsUnauthorized(err), errors.As(err, &alert):
+	case apierrors.IsUnauthorized(err), alert:
 		return ErrCredentials
 	case unanswered(err):
 		return ErrNotAnswering
@@ -86,8 +86,8 @@ func classify(err error) error {
 // hasExpired reports whether a certificate of the server is outside its validity period. An expired
 // certificate authority that the server has not sent comes from the kubeconfig, and does not count.
 func hasExpired(err *tls.CertificateVerificationError) bool {
-	var invalid x509.CertificateInvalidError
-	if !errors.As(err, &invalid) || invalid.Reason != x509.Expired {
+	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
+	if !ok || invalid.Reason != x509.Expired {
 		return false
 	}
 	isFromKubeconfig := invalid.Cert != nil && invalid.Cert.IsCA && !slices.ContainsFunc(err.UnverifiedCertificates, invalid.Cert.Equal)

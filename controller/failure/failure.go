@@ -116,7 +116,7 @@ func OfChild(err error) error {
 
 // Describe returns the text of an error for the status.
 func Describe(err error) string {
-	if child := (childError{}); errors.As(err, &child) {
+	if child, ok := errors.AsType[childError](err); ok {
 		return childcluster.Explain(child.error).Error()
 	}
 	return err.Error()

@@ -88,8 +88,8 @@ func (f *Fault) Error() string { return f.Message }
 
 // retry reports whether an error is not a Fault, and is therefore retried with backoff.
 func retry(err error) bool {
-	var fault *Fault
-	return err != nil && !errors.As(err, &fault)
+	_, isFault := errors.AsType[*Fault](err)
+	return err != nil && !isFault
 }
 
 // after returns the time that is d from now.

@@ -35,12 +35,10 @@ func acceptedLogin(tag name.Tag) (authn.Keychain, error) {
 
 // remedy returns what to do about a refused push. A login only helps if the registry has answered.
 func remedy(err error) string {
-	var untrusted *tls.CertificateVerificationError
-	var unanswered *url.Error
-	switch {
-	case errors.As(err, &untrusted):
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
 		return "its TLS certificate is not trusted, so correct REGISTRY, or name its CA in SSL_CERT_FILE"
-	case errors.As(err, &unanswered):
+	}
+	if _, unanswered := errors.AsType[*url.Error](err); unanswered {
 		return "it does not answer over HTTPS, so set REGISTRY to a registry with TLS (http:// is ignored, because nodes pull over HTTPS)"
 	}
 	return "correct REGISTRY, or log in with docker or podman"

@@ -160,8 +160,8 @@ func (s *Systemd) ResetFailed(ctx context.Context) error {
 
 // unlessGone returns nil for errors that mean that the unit does not exist.
 func unlessGone(err error) error {
-	var reply dbus.Error
-	if !errors.As(err, &reply) {
+	reply, ok := errors.AsType[dbus.Error](err)
+	if !ok {
 		return err
 	}
 	switch reply.Name {

@@ -206,6 +206,8 @@ func children(pid string) []string {
 // up reports whether the node has booted. Units that cannot work in a container may have failed.
 func (n *Node) up() bool {
 	out, err := n.Enter("systemctl", "is-system-running").Output()
-	var failed *exec.ExitError
-	return err == nil || errors.As(err, &failed) && strings.TrimSpace(string(out)) == "degraded"
+	if _, answered := errors.AsType[*exec.ExitError](err); answered {
+		return strings.TrimSpace(string(out)) == "degraded"
+	}
+	return err == nil
 }

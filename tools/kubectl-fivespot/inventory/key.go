@@ -44,7 +44,7 @@ func ValidateKey(key []byte) error {
 	if err == nil {
 		return nil
 	}
-	if errors.As(err, new(*ssh.PassphraseMissingError)) {
+	if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted {
 		return errors.New("the key has a passphrase, which k0smotron cannot enter; use an unencrypted key")
 	}
 	if _, _, _, _, err := ssh.ParseAuthorizedKey(key); err == nil {
