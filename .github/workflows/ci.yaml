@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version-file: tools/release/go.mod # make verify checks this module too, and it needs the newest Go
       # As root, because make installs missing programs.
       - run: sudo --preserve-env env "PATH=$PATH" make lint verify check-release
 
