@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # release.sh VERSION [DIRECTORY] builds a release of the checked-out commit into DIRECTORY (default:
-# bin/release). release.sh --check builds one of the working tree without cross-compiling, and discards
-# it. Both run every gate for this architecture first, so that a release fails early.
+# bin/release). It runs every gate for this architecture first, so that a release fails early.
+# release.sh --check runs only these gates, on the working tree. It signs nothing, because cosign takes
+# minutes to compile.
 #
 # It needs no network except for the Go module proxy. Builds are reproducible, except for the
 # signature.
@@ -25,7 +26,7 @@ step() { printf 'release: [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$
 
 version=${1:-} destination=${2:-bin/release} registry=${REGISTRY:-localhost} only_check=''
 if [[ $version == --check ]]; then
-  version=v0.0.0 only_check=yes
+  version=v0.0.0 only_check=yes UNSIGNED=yes
 else
   [[ $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]] || die "VERSION is a semantic version, for example v1.3.0"
   [[ -z $(git status --porcelain) ]] || die "the working tree has changes; a release is built from a commit"
@@ -147,14 +148,18 @@ assemble() {
   REGISTRY=$registry IMAGES=$bin/image hack/release-manifests.sh "$version" "$out"
   (cd "$out" && sha256sum -- * >"$work/SHA256SUMS")
   mv "$work/SHA256SUMS" "$out"
-  [[ -n ${UNSIGNED:-} ]] || sign
+  if [[ -n ${UNSIGNED:-} ]]; then
+    hack/verify-digests.sh "$out"
+  else
+    sign
+    NO_REBUILD=yes COSIGN_PUBLIC_KEY='' hack/verify-release.sh "$out"
+  fi
 }
 
 report_database
 native=$(go env GOHOSTARCH)
 bin=$work/bin out=$work/check
 assemble "$native" "linux-$native"
-[[ -n ${UNSIGNED:-} ]] || NO_REBUILD=yes COSIGN_PUBLIC_KEY='' hack/verify-release.sh "$out"
 step "every gate has passed for linux-$native"
 [[ -z $only_check ]] || exit 0
 

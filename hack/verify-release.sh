@@ -15,6 +15,7 @@ die() {
   echo "verify-release: $*" >&2
   exit 1
 }
+root=$PWD
 release=$(realpath "${1:-bin/release}")
 [[ -f $release/SHA256SUMS ]] || die "$release holds no release; run make release"
 work=$(mktemp -d)
@@ -30,13 +31,7 @@ changed=$(sha256sum --check --strict --quiet SHA256SUMS 2>/dev/null) ||
   die "changed or missing since the release was signed: ${changed//: FAILED/}"
 unsigned=$(find . -type f ! -name 'SHA256SUMS*' ! -name cosign.pub -printf '%P\n' | grep -vxFf <(cut -c67- SHA256SUMS) || true)
 [[ -z $unsigned ]] || die "not part of the release: $unsigned"
-
-charted=$(for chart in 5spot-*.tgz; do tar --extract --gzip --to-stdout --wildcards --file="$chart" '*/values.yaml'; done)
-for image in *.oci.tar; do
-  digest=$(tar --extract --to-stdout --file="$image" index.json | jq -r '.manifests[0].digest')
-  grep -q "image: .*@$digest\$" install-*.yaml || die "no install manifest refers to $image ($digest)"
-  grep -q "digest: $digest\$" <<<"$charted" || die "no Helm chart refers to $image ($digest)"
-done
+"$root/hack/verify-digests.sh" "$release"
 
 [[ -z ${NO_REBUILD:-} ]] || exit 0
 version=$(ls 5spot-controller-*.oci.tar)
@@ -51,7 +46,7 @@ tar --extract --to-stdout --file="$image" index.json | follow '.manifests[0]' | 
   tar --extract --gzip --file=- --directory="$work/image" || die "cannot unpack $image"
 zones=$work/image/usr/share/zoneinfo
 [[ ! -d $zones ]] || echo "verify-release: building with the time zone files of the release"
-cd - >/dev/null
+cd "$root"
 TZDIR=$zones UNSIGNED=yes REGISTRY=$registry hack/release.sh "$version" "$work/again" >"$work/log" 2>&1 ||
   die "building $version again failed: $(tail -n 3 "$work/log")"
 diff "$release/SHA256SUMS" "$work/again/SHA256SUMS" || die "a build of this commit has other checksums"
