@@ -14,7 +14,7 @@ SCRIPTS = $(shell git ls-files -co --exclude-standard '*.sh' '*.bash' '*.bats' .
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-20s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # The other targets depend on one of these.
 .PHONY: prerequisites
@@ -84,8 +84,8 @@ trial: ## Build the images for one architecture and the plugin, push the images,
 	@hack/trial.sh '$(VERSION)' bin/trial
 
 .PHONY: check-release
-check-release: ## Run every gate of a release for this architecture only: vulnerabilities, SBOM, manifests, signature
-	@hack/release.sh --check
+check-release: ## Run the gates of a release for this architecture, without the signature: vulnerabilities, SBOM, manifests
+	@hack/quick.sh hack/release.sh --check
 
 .PHONY: release
 release: ## Build a signed release of this commit into bin/release (VERSION, REGISTRY, COSIGN_KEY)
@@ -126,8 +126,7 @@ controlplane-node: ## Provide kubelet, kube-controller-manager and kube-schedule
 test-unit: ## Run the tests that need neither root nor a control plane; Go caches the results of unchanged packages
 	hack/quick.sh go test -short -vet=off $$(go list ./... | grep -vE '/test/(integration|e2e)(/|$$)')
 
-# Without root, the tests that lack one of these programs are skipped. test-slow needs them too,
-# because it finds its tests in a short run of their packages.
+# Without root, the tests that lack one of these programs are skipped.
 .PHONY: test-programs
 test-programs:
 	@hack/need.sh jq dash busybox dbus-daemon python3 systemd-analyze:systemd ip:iproute2 nft:nftables iptables ipset shellcheck setfacl:acl mkfs.btrfs:btrfs-progs sysctl:procps || true
@@ -141,10 +140,18 @@ test-slow: tmpdir controlplane$(node) test-programs ## Run the tests that `make 
 	@hack/quick.sh hack/test.sh slow
 
 .PHONY: test-race
-test-race: tmpdir controlplane ## Run the tests of the agent and the controller, and the scenarios, with the race detector; needs gcc
+test-race: test-race-packages test-race-scenarios ## Run the next two targets; needs gcc
+
+.PHONY: test-race-packages
+test-race-packages: tmpdir controlplane ## Run the tests of the agent and the controller with the race detector
 	@hack/need.sh gcc
 	@hack/need.sh dbus-daemon python3 ip:iproute2 setfacl:acl mkfs.btrfs:btrfs-progs sysctl:procps || true
 	@hack/quick.sh hack/test.sh race
+
+.PHONY: test-race-scenarios
+test-race-scenarios: tmpdir ## Run all but the heaviest scenarios with the race detector
+	@hack/need.sh gcc
+	@hack/quick.sh hack/test.sh race-scenarios
 
 .PHONY: test-demo
 test-demo: ## Run the demo with the agent and with the shell tool

@@ -2,9 +2,10 @@
 # test.sh MODE [PACKAGE...] runs the tests of the given Go packages, or of all. It continues after a
 # failure, and its last line is the total.
 #
-#   quick   the Go tests that are not marked as slow; without packages, the bats tests too
-#   slow    the Go tests that call slow.Test (test/framework/slow)
-#   race    the quick Go tests under the race detector; by default of agent, controller and scenarios
+#   quick            the Go tests that are not marked as slow; without packages, the bats tests too
+#   slow             the Go tests that call slow.Test (test/framework/slow)
+#   race             the quick Go tests under the race detector; by default of agent and controller
+#   race-scenarios   the scenarios under the race detector, except those in test/scenarios/heavy.txt
 set -uo pipefail
 unset CDPATH
 cd "$(dirname "$0")/.." || exit
@@ -78,33 +79,20 @@ race() {
   CGO_ENABLED=1 run pkgname -race "$@"
 }
 
-# Two packages are left out, because their tests take minutes and their code has no goroutines. The
-# scenarios run one after the other, so two processes share them.
-race_with_scenarios() {
-  local packages first='^Test[A-G]'
+# Two packages are left out, because their tests take minutes and their code has no goroutines.
+race_packages() {
+  local packages
   mapfile -t packages < <(go list ./agent/... ./controller/... | grep -vE '/(hostscripts|schedule)$')
   race "${packages[@]}"
-  race -run="$first" ./test/scenarios &
-  race -skip="$first" ./test/scenarios
-  await $!
 }
 
-# list_slow PACKAGE... prints the slow tests in the format of skipped. They identify themselves in a
-# short run of the packages that import the marker.
-list_slow() {
-  local packages
-  go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' "$@" >"$work/imports" || return
-  mapfile -t packages < <(awk '/ .*\/test\/framework\/slow[] ]/ { print $1 }' "$work/imports")
-  ((${#packages[@]})) || return 0
-  if ! go tool -modfile=tools/dev/go.mod gotestsum --hide-summary=skipped --jsonfile="$work/short" \
-    -- -count=1 -vet=off -short "${packages[@]}" >"$work/short.log" 2>&1; then
-    cat "$work/short.log" >&2
-    record 1 '0 passed, 0 failed, 0 skipped'
-  fi
-  skipped <"$work/short" | grep -F "$slow_mark"
+race_scenarios() {
+  local heavy
+  heavy=$(grep '^Test' test/scenarios/heavy.txt | paste -sd '|')
+  race -skip="^($heavy)\$" ./test/scenarios
 }
 
-# run_slow runs the tests that it reads in the format of skipped.
+# run_slow runs the tests that it reads in the format of list-slow.sh.
 run_slow() {
   local tests packages
   tests=$(cat)
@@ -117,7 +105,7 @@ run_slow() {
 # beside them an emulated host gets too little CPU time to join. The rest mostly wait, and run beside both.
 slow() {
   echo "Compiling and running the slow tests. Each prints a line when it ends."
-  list_slow "${@:-./...}" >"$work/slow"
+  hack/list-slow.sh "${@:-./...}" >"$work/slow" || exit
   awk -F '\t' '$3 !~ /QEMU|systemd/' "$work/slow" | run_slow &
   awk -F '\t' '$3 ~ /QEMU/' "$work/slow" | run_slow
   awk -F '\t' '$3 !~ /QEMU/ && $3 ~ /systemd/' "$work/slow" | run_slow
@@ -133,8 +121,9 @@ PATH=$PATH:$(hack/unpack.sh prometheus || echo /usr/bin) # without it, a test is
 case ${1-} in
   quick) if (($# > 1)); then quick "${@:2}"; else quick_with_bats; fi ;;
   slow) slow "${@:2}" ;;
-  race) if (($# > 1)); then race "${@:2}"; else race_with_scenarios; fi ;;
-  *) echo 'usage: test.sh quick|slow|race [PACKAGE...]' >&2 && exit 2 ;;
+  race) if (($# > 1)); then race "${@:2}"; else race_packages; fi ;;
+  race-scenarios) race_scenarios ;;
+  *) echo 'usage: test.sh quick|slow|race [PACKAGE...], or test.sh race-scenarios' >&2 && exit 2 ;;
 esac
 grep -F "$slow_mark" "$work/skipped" | summarize "Left out; \`make test-slow\` runs these, as root:"
 grep -vF "$slow_mark" "$work/skipped" | summarize "Skipped:"

@@ -11,9 +11,9 @@ import (
 
 const variable = "SLOW_TESTS"
 
-// Test marks a top-level test as slow. Call it before anything else that may skip the test:
-// hack/test.sh recognizes a slow test by the message with which it is skipped. The reason says what
-// takes the time, for example "boots a host".
+// Test marks a top-level test as slow. Call it in the test function itself, with a literal as the
+// reason, because hack/list-slow.sh finds the call in the source. Call it before anything else that
+// may skip the test. The reason says what takes the time, for example "boots a host".
 func Test(t testing.TB, reason string) {
 	t.Helper()
 	if strings.Contains(t.Name(), "/") {
