@@ -139,14 +139,13 @@ test: tmpdir controlplane test-programs ## Run the unit tests, scenarios, bats, 
 test-slow: tmpdir controlplane$(node) test-programs ## Run the tests that `make test` leaves out: real nodes, upgrades, Helm; needs root
 	@hack/quick.sh hack/test.sh slow
 
-.PHONY: test-race
-test-race: test-race-packages test-race-scenarios ## Run the next two targets; needs gcc
-
-.PHONY: test-race-packages
-test-race-packages: tmpdir controlplane ## Run the tests of the agent and the controller with the race detector
+test-race: ## Run the next two targets at once; needs gcc
+test-race-packages: ## Run the tests of the agent and the controller with the race detector
+.PHONY: test-race test-race-packages
+test-race test-race-packages: test-%: tmpdir controlplane
 	@hack/need.sh gcc
 	@hack/need.sh dbus-daemon python3 ip:iproute2 setfacl:acl mkfs.btrfs:btrfs-progs sysctl:procps || true
-	@hack/quick.sh hack/test.sh race
+	@hack/quick.sh hack/test.sh $*
 
 .PHONY: test-race-scenarios
 test-race-scenarios: tmpdir ## Run all but the heaviest scenarios with the race detector

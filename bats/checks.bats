@@ -1,4 +1,4 @@
-# The scripts behind `make verify`, `make test-slow` and `make check-release`.
+# The scripts behind `make verify`, `make test-slow` and `make check-release`, and `.ci/run`.
 load helpers
 
 setup() {
@@ -10,7 +10,7 @@ setup() {
 }
 
 # two_modules writes a repository whose tools need Go 1.27.3, and stubs a Go of version INSTALLED. For
-# these tools, its `mod tidy` runs the command in TIDY.
+# these tools, it switches to the version DOWNLOADED if that is set, and its `mod tidy` runs TIDY.
 two_modules() {
   type -P git || cannot "needs git"
   git init
@@ -19,7 +19,11 @@ two_modules() {
   echo 'go 1.27.0' >go.mod
   echo 'go 1.27.3' >tools/release/go.mod
   stub make ''
-  stub go 'case $* in *"env GOVERSION") echo "$INSTALLED" ;; *"release mod tidy"*) eval "${TIDY-}" ;; esac'
+  stub go 'case $* in
+    *"release env GOVERSION") echo "${DOWNLOADED:-$INSTALLED}" ;;
+    *"env GOVERSION") echo "$INSTALLED" ;;
+    *"release mod tidy"*) eval "${TIDY-}" ;;
+  esac'
 }
 
 @test "verify names the module for which Go is too old, before it generates anything" {
@@ -34,6 +38,7 @@ two_modules() {
   for version in go1.27.3 go1.27.10 go1.28rc1 go1.28.0; do
     INSTALLED=$version run -0 hack/verify.sh
   done
+  INSTALLED=go1.27.0 DOWNLOADED=go1.27.5 run -0 hack/verify.sh
 }
 
 @test "verify calls a module untidy only if go prints a difference" {
@@ -61,14 +66,28 @@ go_test() {
   [ "$output" = $'example.org/m\tTestBoot\tboots a host\nexample.org/m\tTestBuild\tbuilds' ]
 }
 
-@test "a slow test that cannot be listed is an error" {
-  go_test a_test.go 'package m' 'func TestBoot(t *testing.T) {' '\tboot(t)' '}' 'func boot(t *testing.T) {' '\tslow.Test(t, "boots")' '}'
-  run -1 hack/list-slow.sh ./...
-  [[ $output == *'a_test.go:6: call slow.Test directly'* ]]
-  go_test a_test.go 'package m' 'func TestBoot(t *testing.T) {' '\tslow.Test(t, reason)' '}'
-  run -1 hack/list-slow.sh ./...
-  [[ $output == *'a_test.go:3: '* ]]
-  run -1 hack/list-slow.sh ./absent
+# reports_slow TEST stubs a go whose tests are one that passes, and TEST, which is skipped as slow.
+reports_slow() {
+  local event='{"Time":"0","Action":"%s","Package":"example.org/m","Test":"%s"%s}\n'
+  # shellcheck disable=SC2059 # the variable is the format
+  printf "$event" pass TestQuick '' output "$1" ',"Output":"    a_test.go:3: slow test (set SLOW_TESTS=1): boots\n"' skip "$1" '' >events
+  stub prometheus ''
+  stub go 'case $1 in
+    list) printf "%s\n" example.org/m a_test.go ;;
+    tool) for argument; do [[ $argument != --jsonfile=* ]] || cp events "${argument#*=}"; done ;;
+  esac'
+}
+
+@test "a slow test that make test-slow would not find fails in make test" {
+  go_test a_test.go 'func TestDirect(t *testing.T) {' '\tslow.Test(t, "boots")' '}' \
+    'func TestIndirect(t *testing.T) {' '\tboot(t)' '}' 'func boot(t *testing.T) {' '\tslow.Test(t, "boots")' '}'
+  reports_slow TestDirect
+  run -0 hack/test.sh quick .
+  [ "${lines[-1]}" = '1 passed, 0 failed, 0 skipped' ]
+  reports_slow TestIndirect
+  run -1 hack/test.sh quick .
+  [[ $output == *'TestIndirect would never run'* ]]
+  [ "${lines[-1]}" = '1 passed, 1 failed, 0 skipped' ]
 }
 
 # release_with MANIFEST CHART writes a release whose image is sha256:1, and whose manifest and chart
@@ -92,4 +111,29 @@ release_with() {
   release_with sha256:1 sha256:12
   run -1 hack/verify-digests.sh release
   [[ $output == *'no Helm chart refers to 5spot-controller-v1.0.0.oci.tar'* ]]
+}
+
+# ci runs .ci/run with a make that passes one test, and then runs FAULT if it was asked for TARGET.
+ci() {
+  install -D "$ROOT/.ci/run" .ci/run
+  stub git 'echo false'
+  stub make 'echo "1 passed, 0 failed, 0 skipped"; [[ " $* " != *" ${TARGET-none} "* ]] || eval "$FAULT"'
+  .ci/run
+}
+
+@test "CI runs every stage, and ends with the total" {
+  run -0 ci
+  [ "${lines[-1]}" = '7 passed, 0 failed, 0 skipped' ]
+  for target in lint verify check-release fuzz test test-{slow,race-packages,race-scenarios,bash,settings,demo}; do
+    [[ $(calls make) == *" $target "* ]]
+  done
+}
+
+@test "CI fails if a stage fails or is killed, also in the background" {
+  for target in lint test-slow test-race-scenarios test-demo; do
+    for fault in 'exit 2' 'kill -9 $PPID'; do
+      TARGET=$target FAULT=$fault run -1 ci
+      [ "${lines[-1]}" = '7 passed, 0 failed, 0 skipped' ]
+    done
+  done
 }

@@ -4,7 +4,8 @@
 #
 #   quick            the Go tests that are not marked as slow; without packages, the bats tests too
 #   slow             the Go tests that call slow.Test (test/framework/slow)
-#   race             the quick Go tests under the race detector; by default of agent and controller
+#   race             the quick Go tests under the race detector; by default those of the next two modes
+#   race-packages    the tests of the agent and the controller under the race detector
 #   race-scenarios   the scenarios under the race detector, except those in test/scenarios/heavy.txt
 set -uo pipefail
 unset CDPATH
@@ -92,6 +93,22 @@ race_scenarios() {
   race -skip="^($heavy)\$" ./test/scenarios
 }
 
+race_all() {
+  race_scenarios &
+  race_packages
+  await $!
+}
+
+# require_listed fails each test that was left out as slow, but that the mode slow would not find.
+require_listed() {
+  local test
+  hack/list-slow.sh ./... | cut -f 1,2 >"$work/listed"
+  grep -F "$slow_mark" "$work/skipped" | cut -f 1,2 | grep -vxFf "$work/listed" | while read -r test; do
+    echo "$test would never run: call slow.Test in the test function itself, with the reason as a literal" >&2
+    record 1 '0 passed, 1 failed, 0 skipped'
+  done
+}
+
 # run_slow runs the tests that it reads in the format of list-slow.sh.
 run_slow() {
   local tests packages
@@ -105,7 +122,7 @@ run_slow() {
 # beside them an emulated host gets too little CPU time to join. The rest mostly wait, and run beside both.
 slow() {
   echo "Compiling and running the slow tests. Each prints a line when it ends."
-  hack/list-slow.sh "${@:-./...}" >"$work/slow" || exit
+  hack/list-slow.sh "${@:-./...}" >"$work/slow" || record 1 '0 passed, 0 failed, 0 skipped'
   awk -F '\t' '$3 !~ /QEMU|systemd/' "$work/slow" | run_slow &
   awk -F '\t' '$3 ~ /QEMU/' "$work/slow" | run_slow
   awk -F '\t' '$3 !~ /QEMU/ && $3 ~ /systemd/' "$work/slow" | run_slow
@@ -121,10 +138,12 @@ PATH=$PATH:$(hack/unpack.sh prometheus || echo /usr/bin) # without it, a test is
 case ${1-} in
   quick) if (($# > 1)); then quick "${@:2}"; else quick_with_bats; fi ;;
   slow) slow "${@:2}" ;;
-  race) if (($# > 1)); then race "${@:2}"; else race_packages; fi ;;
+  race) if (($# > 1)); then race "${@:2}"; else race_all; fi ;;
+  race-packages) race_packages ;;
   race-scenarios) race_scenarios ;;
-  *) echo 'usage: test.sh quick|slow|race [PACKAGE...], or test.sh race-scenarios' >&2 && exit 2 ;;
+  *) echo 'usage: test.sh quick|slow|race [PACKAGE...], or test.sh race-packages|race-scenarios' >&2 && exit 2 ;;
 esac
+require_listed
 grep -F "$slow_mark" "$work/skipped" | summarize "Left out; \`make test-slow\` runs these, as root:"
 grep -vF "$slow_mark" "$work/skipped" | summarize "Skipped:"
 hack/total.sh <"$work/totals"
