@@ -90,6 +90,17 @@ reports_slow() {
   [ "${lines[-1]}" = '1 passed, 1 failed, 0 skipped' ]
 }
 
+@test "make test-race waits for the scenarios, and counts their failure" {
+  install -D "$ROOT/test/scenarios/heavy.txt" test/scenarios/heavy.txt
+  echo '{"Time":"0","Action":"pass","Package":"example.org/m","Test":"TestQuick"}' >events
+  stub prometheus ''
+  stub go '[[ $1 == tool ]] || exit 0
+    if [[ $* == *" -skip=^(Test"*" ./test/scenarios" ]]; then sleep 1; exit 1; fi
+    for argument; do [[ $argument != --jsonfile=* ]] || cp events "${argument#*=}"; done'
+  run -1 hack/test.sh race
+  [ "${lines[-1]}" = '1 passed, 1 failed, 0 skipped' ]
+}
+
 # release_with MANIFEST CHART writes a release whose image is sha256:1, and whose manifest and chart
 # name the given digests.
 release_with() {

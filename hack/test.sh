@@ -95,8 +95,9 @@ race_scenarios() {
 
 race_all() {
   race_scenarios &
+  local scenarios=$!
   race_packages
-  await $!
+  await "$scenarios"
 }
 
 # require_listed fails each test that was left out as slow, but that the mode slow would not find.
