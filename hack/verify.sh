@@ -12,7 +12,7 @@ for mod in "${modules[@]}"; do
   wanted=$(sed -n 's/^go //p' "$mod")
   found=$(go -C "$(dirname "$mod")" env GOVERSION)
   if ! printf '%s\n' "go$wanted" "$found" | sort --check=quiet --version-sort; then
-    echo "missing: Go $wanted or later ($mod requires it, and go is $found); install it from https://go.dev/dl/ and add it to PATH" >&2
+    echo "missing: Go $wanted or later ($mod requires it, and go is $found); install it from https://go.dev/dl/, or set GOTOOLCHAIN=auto" >&2
     exit 1
   fi
 done
