@@ -139,7 +139,7 @@ test: tmpdir controlplane test-programs ## Run the unit tests, scenarios, bats, 
 test-slow: tmpdir controlplane$(node) test-programs ## Run the tests that `make test` leaves out: real nodes, upgrades, Helm; needs root
 	@hack/quick.sh hack/test.sh slow
 
-test-race: ## Run the next two targets at once; needs gcc
+test-race: ## Run test-race-packages and test-race-scenarios at once; needs gcc
 test-race-packages: ## Run the tests of the agent and the controller with the race detector
 .PHONY: test-race test-race-packages
 test-race test-race-packages: test-%: tmpdir controlplane

@@ -4,7 +4,8 @@
 # fails a test that is marked in another way.
 set -euo pipefail
 
-# Prints the package and the path of each test file.
+# The template prints two lines for each test file: its package and its path. Its second half does the
+# same for the files of external test packages.
 template='{{range .TestGoFiles}}{{println $.ImportPath}}{{$.Dir}}/{{println .}}{{end}}'
 template+=${template/TestGoFiles/XTestGoFiles}
 
