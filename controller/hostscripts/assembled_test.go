@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,7 +39,7 @@ func entryPoints(t *testing.T) map[string]string {
 	programs := map[string]string{"clean-up command": strings.Split(CleanUpCommands("ws-1")[0], "'")[1]}
 	for _, name := range scriptNames(t) {
 		if source, _ := scripts.ReadFile(name); strings.HasPrefix(string(source), "#!") {
-			programs[name] = code(name)
+			programs[name] = assembled(name)
 		}
 	}
 	include := regexp.MustCompile(`\. "\$(?:here|record)/(\w+\.sh)"`)
@@ -49,6 +50,34 @@ func entryPoints(t *testing.T) map[string]string {
 		}
 	}
 	return programs
+}
+
+func TestJoinFiles_AreAtMostTenScripts(t *testing.T) {
+	t.Parallel()
+	files := JoinFiles(Join{MACAddress: "02:00:00:00:00:01"})
+	scripts := slices.DeleteFunc(files, func(file File) bool { return path.Ext(file.Path) != ".sh" })
+	require.LessOrEqual(t, len(scripts), 10)
+}
+
+// The shell itself is the reference: it must run the same lines in the same order for the sources, which
+// include each other, as for the assembled script.
+func TestAssembled_RunsLibrariesWhereTheyAreIncluded(t *testing.T) {
+	t.Parallel()
+	trace := func(source func(name string) string, names []string) string {
+		h := newHost(t, os.Getenv("PATH"))
+		for _, name := range names {
+			h.write(t, "run/"+name, source(name))
+		}
+		h.write(t, "run/clean.sh", cleanUpCode())
+		h.write(t, "run/data", "isolation Full\n") // without a machine, so the join ends after its includes
+		status, output := h.sh(t, "-x", h.root+"/run/join.sh", h.root)
+		require.Equal(t, StatusUnchecked, status, output)
+		assignments := regexp.MustCompile(`(?m)^\+ \w+=.*`).FindAllString(output, -1)
+		return strings.ReplaceAll(strings.Join(assignments, "\n"), h.root, "")
+	}
+	got := trace(assembled, uploadedScripts())
+	require.Contains(t, got, "isolation=Full")
+	require.Equal(t, trace(code, scriptNames(t)), got)
 }
 
 func scriptNames(t *testing.T) []string {

@@ -32,8 +32,7 @@ func TestJoinScript_MatchesConformanceTable(t *testing.T) {
 			h := newHost(t, path)
 			h.write(t, "run/data", data(Join{Machine: "ws-1"}, configOf(t, row)))
 			h.write(t, "run/clean.sh", cleanUpCode())
-			h.write(t, "run/join.sh", code("join.sh"))
-			h.write(t, "run/programs.sh", code("programs.sh"))
+			h.write(t, "run/join.sh", assembled("join.sh"))
 			h.addProcess(t, row)
 			status, output := h.sh(t, filepath.Join(h.root, "run/join.sh"), h.root, "check-programs")
 			want := map[string]int{"match": StatusProgramRuns, "no": 0}[row["verdict"]]

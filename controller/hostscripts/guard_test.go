@@ -43,7 +43,7 @@ func (h *host) guard(t *testing.T, mode string, answers ...string) (status int) 
 // callGuard runs commands that use the functions of the guard.
 func (h *host) callGuard(t *testing.T, commands string) {
 	t.Helper()
-	functions, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
+	functions, _, _ := strings.Cut(assembled("guard.sh"), `if [ "$1" = watch ]`)
 	h.sh(t, "-c", functions+commands, h.root+"/var/lib/5spot-host/guard.sh", "watch", h.root)
 }
 

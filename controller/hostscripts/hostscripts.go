@@ -129,24 +129,12 @@ func StagedPath(index int) string { return directory + "/file-" + strconv.Itoa(i
 func JoinFiles(join Join) []File {
 	config := reclaim.ConfigFor(join.KillIfCommands)
 	config.MatchArgvSubstrings = slices.DeleteFunc(config.MatchArgvSubstrings, func(entry string) bool { return len(entry) < minArgvBytes })
-	files := []File{{Path: directory + "/clean.sh", Content: cleanUpCode(), Permissions: mode}}
+	var files []File
 	for _, name := range uploadedScripts() {
-		files = append(files, File{Path: directory + "/" + name, Content: code(name), Permissions: mode})
+		files = append(files, File{Path: directory + "/" + name, Content: assembled(name), Permissions: mode})
 	}
 	files = append(files, dedicatedFiles(join)...)
 	return append(files, File{Path: directory + "/data", Content: data(join, config), Permissions: mode})
-}
-
-// uploadedScripts returns the scripts that every host gets besides clean.sh.
-func uploadedScripts() []string {
-	return []string{
-		"files.sh", "network.sh", "units.sh",
-		"guard.sh", "node.sh", "profile.sh", "reclaim.sh", "meminfo.sh", "memory.sh",
-		"protect.sh", "resolver.sh", "nftables.sh",
-		"isolation.sh", "firewall.sh", "podnetwork.sh", "checks.sh", "resources.sh",
-		"record.sh", "place.sh", "prepare.sh",
-		"programs.sh", "desk.sh", "start.sh", "join.sh",
-	}
 }
 
 // minArgvBytes is the CRD's minimum length of an entry that is only searched for in arguments.
@@ -227,6 +215,31 @@ func CleanUpCommands(loan string) []string {
 if ! read_unit && [ ! -d "$record" ]; then rm -rf "$root/etc/k0s.token" "$root` + directory + `"; fi
 rm -f "$root` + directory + `-failed"`
 	return []string{"sh -c 'machine=$1 root=${2-} cluster=" + strings.TrimSuffix(cluster, "/") + "\n" + cleanUpCode() + rest + "' 5spot-clean-up " + machine}
+}
+
+// uploadedScripts returns the scripts that every host gets. They are few, because k0smotron opens seven
+// SSH sessions for each. The first four are libraries, which the clean-up of every release loads from
+// the record by these names.
+func uploadedScripts() []string {
+	return []string{"clean.sh", "files.sh", "network.sh", "units.sh", "guard.sh", "protect.sh", "start.sh", "join.sh"}
+}
+
+// assembled returns a script as a host gets it. Each library that is not uploaded replaces the line
+// that includes it. The place matters: isolation.sh calls a function of join.sh while it is loaded,
+// and would turn isolation off if it came first.
+func assembled(name string) string {
+	if name == "clean.sh" {
+		return cleanUpCode()
+	}
+	var b strings.Builder
+	for line := range strings.Lines(code(name)) {
+		library, isInclude := strings.CutPrefix(strings.TrimSuffix(line, "\"\n"), `. "$here/`)
+		if isInclude && !slices.Contains(uploadedScripts(), library) {
+			line = code(library)
+		}
+		b.WriteString(line)
+	}
+	return b.String()
 }
 
 // cleanUpCode returns clean.sh with all that it needs.

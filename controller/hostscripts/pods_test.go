@@ -93,7 +93,7 @@ func newCgroupV2(t *testing.T) string {
 // A kubelet that outlives its pods starts them again, and reports them as failed.
 func TestKill_BeginsWithTheKubelet(t *testing.T) {
 	t.Parallel()
-	guard, _, _ := strings.Cut(code("guard.sh"), `if [ "$1" = watch ]`)
+	guard, _, _ := strings.Cut(assembled("guard.sh"), `if [ "$1" = watch ]`)
 	const kubelet, containerd, pod = "9000001\n", "9000002\n", "9000003\n" // above the kernel's highest PID
 	for name, test := range map[string]struct{ call, ownersUnit, first string }{
 		"guard":                   {"on_reclaim java", "other", kubelet + containerd + pod},

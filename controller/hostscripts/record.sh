@@ -48,7 +48,7 @@ disks_of_files() {
 }
 
 copy_scripts() {
-  for script in clean files network units guard node profile reclaim meminfo memory protect resolver nftables start join programs desk; do
+  for script in clean files network units guard protect start join; do
     cp "$here/$script.sh" "$record" || return 1
   done
   if [ -n "$(values mac)" ]; then
