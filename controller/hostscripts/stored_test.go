@@ -18,14 +18,20 @@ import (
 // storedCluster is the cluster to which the stored hosts are lent.
 const storedCluster = "team-a/lab"
 
-// newHostBeforeLoan returns the workstation that the releases have lent.
-func newHostBeforeLoan(t *testing.T) *host {
+// newHostBeforeLoan returns the workstation that the release of a fixture has lent.
+func newHostBeforeLoan(t *testing.T, fixture string) *host {
 	t.Helper()
 	h := newWorkstation(t, os.Getenv("PATH"))
 	h.touch(t, "run/netns/cni-podman", "etc/cni/net.d/10-calico.conflist")
 	h.write(t, "etc/pip.conf", "of the owner\n")
 	h.write(t, "proc/sys/kernel/panic", "0\n")
 	h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n")
+	if strings.HasPrefix(fixture, "2.0.2/") {
+		h.touch(t, "root/.profile")
+		h.write(t, "etc/resolv.conf", "nameserver 192.0.2.53\n")
+		require.NoError(t, os.Mkdir(filepath.Join(h.root, "var/lib/k0s"), 0o711))
+		h.logged(t, "btrfs", `case $2 in show) [ -d "$3" ] ;; create) mkdir "$3" ;; esac`)
+	}
 	return h
 }
 
@@ -66,7 +72,7 @@ func TestStoredHost_IsLeftAsFound(t *testing.T) {
 	stored.Each(t, "*/host.yaml", func(t *testing.T, fixture string) {
 		t.Parallel()
 		for name, joinsAgain := range map[string]bool{"clean-up after an upgrade": false, "join after an upgrade": true} {
-			h := newHostBeforeLoan(t)
+			h := newHostBeforeLoan(t, fixture)
 			before := h.tree(t)
 			h.restoreStored(t, fixture)
 			record := h.read(t, "var/lib/5spot-host/data")
@@ -79,7 +85,7 @@ func TestStoredHost_IsLeftAsFound(t *testing.T) {
 				h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n") // it changes only in the cluster's namespace
 			}
 			if joinsAgain {
-				h.lend(t, Join{Idle: true, Cluster: storedCluster})
+				h.lend(t, Join{Idle: true, Cluster: storedCluster, Directories: []string{dataDirectory}})
 			}
 			h.cleanUp(t, storedCluster+"/ws-1")
 			require.Equal(t, before, h.tree(t), name)
@@ -90,7 +96,7 @@ func TestStoredHost_IsLeftAsFound(t *testing.T) {
 func TestStoredHost_IsOnlyCleanedForItsOwnCluster(t *testing.T) {
 	t.Parallel()
 	stored.Each(t, "2.*/host.yaml", func(t *testing.T, fixture string) {
-		h := newHostBeforeLoan(t)
+		h := newHostBeforeLoan(t, fixture)
 		h.logged(t, "nft", "")
 		h.restoreStored(t, fixture)
 		lent := h.tree(t)
@@ -108,7 +114,7 @@ func TestStoredHost_PendingRestoreIsCompleted(t *testing.T) {
 	t.Parallel()
 	stored.Each(t, "*/host-unrestored.yaml", func(t *testing.T, fixture string) {
 		for name, joinsAgain := range map[string]bool{"clean-up after an upgrade": false, "join after an upgrade": true} {
-			h := newHostBeforeLoan(t)
+			h := newHostBeforeLoan(t, fixture)
 			h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "1\n") // the owner has turned it on since
 			before := h.tree(t)
 			h.restoreStored(t, fixture)
@@ -125,18 +131,32 @@ func TestStoredHost_PendingRestoreIsCompleted(t *testing.T) {
 func TestStoredHost_WaitsForTheDiskOfAFile(t *testing.T) {
 	t.Parallel()
 	const login, disks, unrestored = "etc/registry/auth.json", "var/lib/5spot-host/disks", "var/lib/5spot-host/unrestored"
-	h := newHostBeforeLoan(t)
-	before := h.tree(t)
-	h.restoreStored(t, "2.0.1/host.yaml")
-	content, mounted := h.read(t, login), h.read(t, disks)
-	require.NoError(t, os.Remove(filepath.Join(h.root, login)))
-	h.write(t, disks, "/etc/registry /"+login+"\n")
-	h.cleanUp(t, storedCluster+"/ws-1")
-	require.False(t, h.has(unitPath), "the rest does not wait")
-	require.Contains(t, h.read(t, unrestored), login)
+	stored.Each(t, "2.0.[12]/host.yaml", func(t *testing.T, fixture string) {
+		h := newHostBeforeLoan(t, fixture)
+		before := h.tree(t)
+		h.restoreStored(t, fixture)
+		content, mounted := h.read(t, login), h.read(t, disks)
+		require.NoError(t, os.Remove(filepath.Join(h.root, login)))
+		h.write(t, disks, "/etc/registry /"+login+"\n")
+		h.cleanUp(t, storedCluster+"/ws-1")
+		require.False(t, h.has(unitPath), "the rest does not wait")
+		require.Contains(t, h.read(t, unrestored), login)
 
-	h.write(t, login, content)
-	h.write(t, disks, mounted)
+		h.write(t, login, content)
+		h.write(t, disks, mounted)
+		h.cleanUp(t, storedCluster+"/ws-1")
+		require.Equal(t, before, h.tree(t))
+	})
+}
+
+func TestStoredHost_GetsTheOwnersSubvolumeBack(t *testing.T) {
+	t.Parallel()
+	const fixture = "2.0.2/host.yaml"
+	h := newHostBeforeLoan(t, fixture)
+	h.restoreStored(t, fixture)
 	h.cleanUp(t, storedCluster+"/ws-1")
-	require.Equal(t, before, h.tree(t))
+	require.Contains(t, h.read(t, "calls"), "btrfs subvolume create "+h.root+"/var/lib/k0s\n")
+	info, err := os.Stat(filepath.Join(h.root, "var/lib/k0s"))
+	require.NoError(t, err)
+	require.Equal(t, os.FileMode(0o711), info.Mode().Perm())
 }

@@ -1,0 +1,40 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+
+	"5spot.finos.org/node-reclaim/api/v1beta1"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/test/sim"
+)
+
+func (d hostFixture) setMetricsPort(port string) {
+	d.patch(d.w.Child, sim.KubeRouter(), `{"spec":{"template":{"spec":{"containers":[{"name":"kube-router","args":["--metrics-port=`+port+`"]}]}}}}`)
+}
+
+func TestStoredPodNetwork_MachineIsKeptUntilTheNetworkChanges(t *testing.T) {
+	withDesk(t, func(t *testing.T, d hostFixture) {
+		d.setMetricsPort("8080")
+		require.NoError(t, d.w.Child.Create(t.Context(), &corev1.ConfigMap{
+			Namespace: "kube-system", Name: "kube-proxy", Labels: map[string]string{"k8s-app": "kube-proxy"},
+			Data: map[string]string{"config.conf": "clusterCIDR: 10.244.0.0/16\n"},
+		}))
+		d.Refusal = hostscripts.StatusPortInUse
+		d.add("").w.Pass(3 * time.Minute)
+		d.w.StopController()
+		d.load("2.0.2/objects/port-in-use.yaml")
+		stored := d.Machine().GetUID()
+
+		d.w.StartController(sim.Flags{})
+		d.w.Always("the Machine is kept", 10*time.Minute, func() bool { return !d.machineDeleted() })
+		d.awaitCondition("HostUnfit=True/HostRefuses", "metrics port")
+
+		d.setMetricsPort("0")
+		d.w.Await("there is a new Machine", 30*time.Minute, func() bool { return d.Machine() != nil && d.Machine().GetUID() != stored })
+		require.Equal(t, "bgp-port=179 pod-cidr=10.244.0.0/16", d.Machine().GetAnnotations()[v1beta1.PodNetworkAnnotation])
+	})
+}
