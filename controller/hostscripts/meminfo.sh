@@ -17,15 +17,18 @@ order() {
   fi
 }
 
-# read_host sets total, available, host_allocated, which is the memory of programs and tmpfs, and
-# host_files. The kernel counts shared memory as a mapped file, but host_files does not.
+# read_host sets total, available, swap_used, host_mapped and host_shared. Pages that have returned
+# from swap do not count as swap_used, although they keep their place there.
 read_host() {
-  total='' available='' host_anon='' host_mapped='' host_shared=''
+  total='' available='' host_mapped='' host_shared=''
+  swap_cached=0 swap_total=0 swap_free=0
   while read -r key amount _; do
     case $key in
       MemTotal:) total=$amount ;;
       MemAvailable:) available=$amount ;;
-      AnonPages:) host_anon=$amount ;;
+      SwapCached:) swap_cached=$amount ;;
+      SwapTotal:) swap_total=$amount ;;
+      SwapFree:) swap_free=$amount ;;
       Mapped:) host_mapped=$amount ;;
       Shmem:)
         host_shared=$amount
@@ -33,13 +36,12 @@ read_host() {
         ;;
     esac
   done <"$root/proc/meminfo"
-  are_numbers "$total" "$available" "$host_anon" "$host_mapped" "$host_shared" || return 1
-  host_allocated=$((host_anon + host_shared))
-  host_files=$((host_mapped - host_shared))
+  are_numbers "$total" "$available" "$host_mapped" "$host_shared" || return 1
+  are_numbers "$swap_cached" "$swap_total" "$swap_free" || return 1
+  swap_used=$((swap_total - swap_free - swap_cached))
 }
 
-# read_zfs_cache sets zfs_cache to what ZFS gives back on demand, which the kernel does not count as
-# available.
+# read_zfs_cache sets zfs_cache to the part of its cache that ZFS gives back on demand.
 read_zfs_cache() {
   zfs_cache=0 zfs_least='' zfs_size=''
   if [ ! -e "$root/proc/spl/kstat/zfs/arcstats" ]; then
@@ -59,6 +61,26 @@ read_zfs_cache() {
   zfs_cache=$((larger / 1024))
 }
 
+# read_gpu_cache sets gpu_cache to the unused pages that graphics drivers keep. Linux shows them from
+# version 7.1. read_host does not read that far, because it runs in every check.
+read_gpu_cache() {
+  gpu_cache=0
+  while read -r key amount _; do
+    if [ "$key" = GPUReclaim: ]; then
+      gpu_cache=$amount
+    fi
+  done <"$root/proc/meminfo"
+  are_numbers "$gpu_cache"
+}
+
+# read_caches sets caches to the memory that the kernel can free, but does not count as available.
+read_caches() {
+  caches=0
+  read_zfs_cache || return 1
+  read_gpu_cache || return 1
+  caches=$((zfs_cache + gpu_cache))
+}
+
 # read_free_lists sets free_lists to the free pages that the kernel keeps for each processor. They are
 # not counted as available, and pods that end can fill them with an eighth of the memory. It takes
 # pages to have 4 KiB, and uses awk because the read of bash generates this long file again for each line.
@@ -67,69 +89,58 @@ read_free_lists() {
   are_numbers "$free_lists"
 }
 
-# find_memory_controller sets its directory and the names of its files, for the functions below.
+# find_memory_controller sets its directory and the names of its counters, for the functions below.
 find_memory_controller() {
   cgroups=$root/sys/fs/cgroup
   if [ -e "$cgroups/cgroup.controllers" ]; then
-    cgroup_version=2 usage_file=memory.current limit_file=memory.max
+    usage_file=memory.current mapped_key=file_mapped shared_key=shmem
     grep -qw memory "$cgroups/cgroup.controllers"
   else
-    cgroup_version=1 usage_file=memory.usage_in_bytes limit_file=memory.limit_in_bytes cgroups=$cgroups/memory
+    cgroups=$cgroups/memory
+    usage_file=memory.usage_in_bytes mapped_key=total_mapped_file shared_key=total_shmem
     [ -e "$cgroups/memory.stat" ]
   fi
 }
 
-# read_statistics CGROUP sets anon, mapped, shared, inactive, active and slab, in bytes. cgroup v1 does
-# not tell how much of its kernel memory is a cache.
-read_statistics() {
-  anon='' mapped='' shared='' inactive='' active='' slab=''
+# read_files CGROUP sets files to the mapped files of a cgroup, or to 0 if it does not exist. The kernel
+# counts mapped shared memory among them, which is in use already. It does not say how much of the
+# shared memory is mapped, so all is subtracted, and the result can be negative.
+read_files() {
+  files=0 shared_bytes='' mapped_bytes=''
+  if [ ! -d "$1" ]; then
+    return 0
+  fi
   while read -r key amount; do
-    case $cgroup_version:$key in
-      2:anon | 1:total_rss) anon=$amount ;;
-      2:file_mapped | 1:total_mapped_file) mapped=$amount ;;
-      2:shmem | 1:total_shmem) shared=$amount ;;
-      2:inactive_file | 1:total_inactive_file) inactive=$amount ;;
-      2:active_file) active=$amount ;;
-      1:total_active_file) active=$amount slab=0 ;;
-      2:slab_reclaimable)
-        slab=$amount
+    case $key in
+      "$shared_key") shared_bytes=$amount ;;
+      "$mapped_key")
+        mapped_bytes=$amount
         break
         ;;
     esac
   done <"$1/memory.stat"
-  are_numbers "$anon" "$mapped" "$shared" "$inactive" "$active" "$slab"
+  are_numbers "$shared_bytes" "$mapped_bytes" || return 1
+  files=$(((mapped_bytes - shared_bytes) / 1024))
 }
 
-# read_cgroups CGROUP... adds up those that exist. held is their memory without caches, and
-# held_allocated and held_files are their parts of host_allocated and host_files.
-read_cgroups() {
-  held=0 held_allocated=0 held_files=0
-  for group; do
-    if [ ! -d "$group" ]; then
-      continue
-    fi
-    read -r usage_before <"$group/$usage_file" || return 1
-    read_statistics "$group" || return 1
-    read -r usage <"$group/$usage_file" || return 1
-    are_numbers "$usage_before" "$usage" || return 1
-    order "$usage_before" "$usage"
-    held=$((held + (larger - inactive - active - slab) / 1024))
-    held_allocated=$((held_allocated + (anon + shared) / 1024))
-    held_files=$((held_files + (mapped - shared) / 1024))
-  done
+# read_host_files sets files for the whole host, after read_host. It asks the root cgroup, because Mapped
+# in /proc/meminfo also has the memory of a VirtualBox guest, which would then count twice. Older
+# kernels have no memory.stat in the root of cgroup v2.
+read_host_files() {
+  if [ -e "$cgroups/memory.stat" ]; then
+    read_files "$cgroups"
+  else
+    files=$((host_mapped - host_shared))
+  fi
 }
 
-# read_reserve sets pods_cgroup, as the cgroupfs or the systemd driver names it, and reserve. It takes
-# the reserve from the kubelet's limit for all pods, which also follows flags and the worker profile.
-read_reserve() {
+# read_pods sets pods_cgroup, as the cgroupfs or the systemd driver names it, and pods_memory.
+read_pods() {
   pods_cgroup=$cgroups/$cgroup_root.slice/$cgroup_root-kubepods.slice
   if [ ! -d "$pods_cgroup" ]; then
     pods_cgroup=$cgroups/$cgroup_root/kubepods
   fi
-  read -r share <"$pods_cgroup/$limit_file" || return 1
-  if [ "$share" = max ]; then
-    share=$((total * 1024))
-  fi
-  are_numbers "$share" || return 1
-  reserve=$((total - share / 1024))
+  read -r usage <"$pods_cgroup/$usage_file" || return 1
+  are_numbers "$usage" || return 1
+  pods_memory=$((usage / 1024))
 }

@@ -4,194 +4,156 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// busy is a host with the default reserve, an idle owner, and pods that fill their share.
+// busy is a host with full pods, on which just enough memory is spare: 512 MiB besides the mapped files.
 func busy() memory {
-	return memory{total: 32 * gib, reserve: 8 * gib, owner: 5 * gib, ownerFiles: gib, pods: 24 * gib, k0s: 200}
+	return memory{total: 32 * gib, owner: 6*gib + 312, ownerFiles: gib, pods: 24 * gib, k0s: 200}
 }
 
-// needed is the same host after the owner has used up his reserve.
-func needed() memory { return busy().with(func(m *memory) { m.owner = 7950 }) }
+// needed is the same host after the owner has taken another MiB.
+func needed() memory { return busy().with(func(m *memory) { m.owner++ }) }
 
 func (m memory) with(change func(m *memory)) memory {
 	change(&m)
 	return m
 }
 
-// growing returns a state for each size of the owner's programs.
-func (m memory) growing(sizes ...int) (states []memory) {
-	for _, m.owner = range sizes {
-		states = append(states, m)
-	}
-	return states
+// swapping returns the state after so many MiB of the owner have left for the swap.
+func (m memory) swapping(size int) memory {
+	m.owner, m.swapped = m.owner-size, m.swapped+size
+	return m
 }
 
-// waiting returns 20 states, between which a cgroup waits for so many seconds and hits its limit.
-func (m memory) waiting(group string, percent, seconds, hits int) (states []memory) {
-	m.waiter, m.waitPercent = group, percent
-	for range 20 {
-		m.waited, m.limitHits = m.waited+seconds, m.limitHits+hits
-		states = append(states, m)
-	}
-	return states
-}
-
-type memoryCase struct {
-	states []memory
-	endsAt int
-}
-
-func runMemoryCases(t *testing.T, cases map[string]memoryCase) {
-	t.Helper()
-	for name, test := range cases {
-		require.Equal(t, test.endsAt, endsAt(t, os.Getenv("PATH"), usualLayout(), test.states...), name)
+func allLayouts() []layout {
+	return []layout{
+		usualLayout(), {slice: "5spot.slice", systemdDriver: true}, {slice: "kubepods.slice", bareRoot: true},
+		{slice: "5spot.slice", v1: true}, {slice: "kubepods.slice", v1: true, systemdDriver: true},
 	}
 }
 
-// busyBut returns two equal states, so that nothing grows.
-func busyBut(change func(m *memory)) []memory {
-	return []memory{busy().with(change), busy().with(change)}
-}
-
-func TestWatchMemory_NeedsAllThreeConditions(t *testing.T) {
+func TestWatchMemory_EndsLoanAtAThirtySecondOrAt512MiB(t *testing.T) {
 	t.Parallel()
-	runMemoryCases(t, map[string]memoryCase{
-		"all three":                {[]memory{needed(), needed()}, 1},
-		"memory is not short":      {busyBut(func(m *memory) { m.owner, m.pods = 9*gib, 18*gib }), 0},
-		"the owner is not a cause": {busyBut(func(m *memory) { m.k0s = 3 * gib }), 0},
-		"the pods hold little":     {busyBut(func(m *memory) { m.owner, m.pods = 31*gib, 500 }), 0},
-		"the pods hold only cache": {busyBut(func(m *memory) { m.owner, m.pods, m.podCache = 30*gib, 100, 1500 }), 0},
-		"only k0s holds much":      {busyBut(func(m *memory) { m.owner, m.pods, m.k0s = 29*gib, 100, 2*gib }), 0},
-	})
+	for total, least := range map[int]int{4 * gib: 128, 8 * gib: 256, 16 * gib: 512, 256 * gib: 512} {
+		enough := memory{total: total, pods: total / 2, owner: total/2 - least}
+		short := enough.with(func(m *memory) { m.owner++ })
+		require.Equal(t, 2, endsAt(t, os.Getenv("PATH"), usualLayout(), enough, short), total)
+	}
 }
 
-func TestWatchMemory_CountsAllMemoryOfTheOwner(t *testing.T) {
+func TestWatchMemory_NeedsPodsThatHoldAThirtySecond(t *testing.T) {
 	t.Parallel()
-	near := busy().with(func(m *memory) { m.owner = 7 * gib })
-	runMemoryCases(t, map[string]memoryCase{
-		"slow growth":             {near.growing(7850, 7880, 7910, 7940, 7970), 4},
-		"fast growth":             {near.growing(5*gib, 5*gib+500, 6*gib+100, 7*gib), 3},
-		"growth that is too fast": {near.growing(gib, 4*gib+512, 7*gib), 2},
-		"all that k0s leaves":     {busyBut(func(m *memory) { m.reserve, m.owner, m.pods = 4*gib, 4*gib-m.k0s, 28*gib }), 1},
-		"a little growth":         {near.growing(7000, 7100, 7200, 7200), 0},
-		"shared memory":           {busyBut(func(m *memory) { m.ownerShared = 2900 }), 1},
-		"mapped files":            {busyBut(func(m *memory) { m.owner, m.ownerFiles = 3*gib, 4900 }), 1},
-		"the code of programs":    {[]memory{near, near}, 0},
-		"memory of drivers":       {slices.Concat([]memory{busy()}, slices.Repeat(busyBut(func(m *memory) { m.drivers = 2900 }), 5)), 9},
-		"no reserve":              {busyBut(func(m *memory) { m.reserve, m.pods = 0, 26*gib }), 1},
-		"a VM with shared memory": {busyBut(func(m *memory) { m.ownerShared, m.pods = 14*gib, 4*gib }), 0},
-	})
+	little := memory{total: 32 * gib, owner: 29 * gib, k0s: 2 * gib, pods: gib - 1}
+	enough := little.with(func(m *memory) { m.pods++ })
+	require.Equal(t, 2, endsAt(t, os.Getenv("PATH"), usualLayout(), little, enough))
 }
 
-func TestWatchMemory_IgnoresWhatPodsCause(t *testing.T) {
+// Shared memory and mapped files count once, and the files of k0s not at all.
+func TestWatchMemory_CountsWhatIsInUse(t *testing.T) {
 	t.Parallel()
 	onEachShell(t, func(t *testing.T, path string) {
-		near := busy().with(func(m *memory) { m.owner, m.pods = 7*gib, 19*gib })
-		for name, change := range map[string]func(m *memory){
-			"programs":     func(m *memory) { m.pods = 24 * gib },
-			"page cache":   func(m *memory) { m.pods, m.podCache = 20*gib, 4*gib },
-			"dentries":     func(m *memory) { m.pods, m.podSlabs = 20*gib, 4*gib },
-			"tmpfs":        func(m *memory) { m.podShared = 5 * gib },
-			"mapped files": func(m *memory) { m.podFiles = 5 * gib },
-			"k0s":          func(m *memory) { m.pods, m.k0s = 24*gib, gib },
-			"ZFS":          func(m *memory) { m.pods, m.zfs = 20*gib, 4*gib },
-			"freed pages":  func(m *memory) { m.pods, m.freeLists = 20*gib, 4*gib },
-		} {
-			for _, l := range []layout{usualLayout(), {slice: "5spot.slice", v1: true, systemdDriver: true}} {
-				require.Zero(t, endsAt(t, path, l, near.with(change), near, near.with(change)), name)
-			}
+		for _, l := range allLayouts() {
+			withTmpfs := busy().with(func(m *memory) { m.pods, m.podShared = 20*gib, 4*gib })
+			require.Equal(t, 6, endsAt(t, path, l, busy(), withTmpfs,
+				busy().with(func(m *memory) { m.owner, m.ownerShared = m.owner-gib, gib }),
+				busy().with(func(m *memory) { m.pods, m.podFiles = 20*gib, 4*gib }),
+				busy().with(func(m *memory) { m.k0sFiles = 2 * gib }),
+				withTmpfs.with(func(m *memory) { m.ownerFiles++ })), l)
 		}
 	})
 }
 
-func TestWatchMemory_FitsHostsOfAllSizes(t *testing.T) {
+func TestWatchMemory_DoesNotAskWhoNeedsTheMemory(t *testing.T) {
 	t.Parallel()
-	for _, total := range []int{8 * gib, 16 * gib, 32 * gib, 256 * gib} {
-		for _, used := range []int{total / 4, total / 2, total * 3 / 4} {
-			// The default reserve adds a sixteenth to what is in use, and the owner takes a quarter of that.
-			m := memory{total: total, reserve: used + total/16, ownerFiles: total / 10, k0s: 200}
-			m.pods = total - m.reserve
-			why := fmt.Sprintf("%d of %d MiB in use", used, total)
-			states := m.growing(used+total/64, used+total/64, m.reserve-m.k0s)
-			require.Equal(t, 3, endsAt(t, os.Getenv("PATH"), usualLayout(), states...), why)
-		}
-	}
-}
-
-func TestWatchMemory_EndsLoanIfOwnerKeepsWaiting(t *testing.T) {
-	t.Parallel()
-	squeezed := busy().with(func(m *memory) { m.k0s = 2 * gib })
-	mapping := busy().with(func(m *memory) { m.pods, m.podFiles = 0, 26*gib })
-	runMemoryCases(t, map[string]memoryCase{
-		"a user":                 {squeezed.waiting("user.slice", 20, 1, 0), 13},
-		"a service":              {squeezed.waiting("system.slice", 100, 1, 0), 13},
-		"rarely":                 {squeezed.waiting("user.slice", 19, 1, 0), 0},
-		"no longer":              {squeezed.waiting("user.slice", 90, 0, 0), 0},
-		"at his own limit":       {squeezed.waiting("user.slice", 90, 1, 1), 0},
-		"only the cluster":       {squeezed.waiting("kubepods.slice", 90, 1, 0), 0},
-		"while pods map files":   {mapping.waiting("user.slice", 90, 1, 0), 0},
-		"while memory is enough": {busy().with(func(m *memory) { m.pods = 23 * gib }).waiting("user.slice", 90, 1, 0), 0},
-	})
-}
-
-func TestWatchMemory_FindsPodsInEachLayout(t *testing.T) {
-	t.Parallel()
-	onEachShell(t, func(t *testing.T, path string) {
-		for _, l := range []layout{
-			usualLayout(), {slice: "5spot.slice", systemdDriver: true},
-			{slice: "5spot.slice", v1: true}, {slice: "kubepods.slice", v1: true, systemdDriver: true},
-		} {
-			require.Equal(t, 2, endsAt(t, path, l, busy(), needed()), l)
-		}
-	})
-}
-
-func TestWatchMemory_CountsZFSCacheAsSpare(t *testing.T) {
-	t.Parallel()
-	runMemoryCases(t, map[string]memoryCase{
-		"large": {busyBut(func(m *memory) { m.owner, m.pods, m.zfs = 10*gib, 10*gib, 11*gib }), 0},
-		"small": {busyBut(func(m *memory) { m.owner, m.pods, m.zfs = 10*gib, 20*gib, gib }), 1},
-	})
-}
-
-func TestWatchMemory_TakesPodsWithoutLimitAsNoReserve(t *testing.T) {
-	t.Parallel()
-	for l, file := range map[layout][2]string{
-		usualLayout():                    {"memory.max", "max"},
-		{slice: "5spot.slice", v1: true}: {"memory.limit_in_bytes", "9223372036854771712"},
+	for name, change := range map[string]func(m *memory){
+		"shared memory of the owner": func(m *memory) { m.ownerShared++ },
+		"mapped files of the owner":  func(m *memory) { m.ownerFiles++ },
+		"a guest of VirtualBox":      func(m *memory) { m.guest++ },
+		"programs of pods":           func(m *memory) { m.pods++ },
+		"mapped files of pods":       func(m *memory) { m.podFiles++ },
+		"shims":                      func(m *memory) { m.k0s++ },
 	} {
-		files := busy().with(func(m *memory) { m.pods = 26 * gib }).files(l)
-		files[l.pods()+"/"+file[0]] = file[1] + "\n"
-		require.Equal(t, 1, newHost(t, os.Getenv("PATH")).watchMemory(t, l, "", files), l)
+		require.Equal(t, 2, endsAt(t, os.Getenv("PATH"), usualLayout(), busy(), busy().with(change)), name)
 	}
 }
 
-// The counters change in the middle of the second check, after the first read of /proc/meminfo.
-func TestWatchMemory_IgnoresPodsThatChangeDuringACheck(t *testing.T) {
+func TestWatchMemory_CountsCachesAndFreeListsAsSpare(t *testing.T) {
 	t.Parallel()
-	const change = `KERNEL_CHECKS=1; read_zfs_cache() { zfs_cache=0; [ $check != 2 ] || cp -R "$root/during/." "$root"; }`
-	l := usualLayout()
-	full := busy().with(func(m *memory) { m.owner = 7 * gib })
-	less := full.with(func(m *memory) { m.pods -= 900 })
-	for name, test := range map[string]struct{ before, cgroups, meminfo memory }{
-		"pods allocate after their cgroup is read": {less, less, full},
-		"pods free after their cgroup is read":     {full, full, less},
-		"pods free before their cgroup is read":    {full, less, less},
+	for name, change := range map[string]func(m *memory){
+		"ZFS":        func(m *memory) { m.zfs = 1400 },
+		"GPU":        func(m *memory) { m.gpu = 1400 },
+		"free lists": func(m *memory) { m.freeLists = 1400 },
 	} {
-		h := newHost(t, os.Getenv("PATH"))
-		during := test.cgroups.files(l)
-		during["proc/meminfo"] = test.meminfo.files(l)["proc/meminfo"]
-		for file, content := range during {
-			h.write(t, "during/"+file, content)
-		}
-		require.Zero(t, h.watchMemory(t, l, change, test.before.files(l), test.before.files(l), full.files(l)), name)
+		require.Equal(t, 2, endsAt(t, os.Getenv("PATH"), usualLayout(), busy().with(change), needed().with(change)), name)
 	}
+}
+
+func TestWatchMemory_CountsVirtualBoxGuestOnce(t *testing.T) {
+	t.Parallel()
+	asGuest := func(m *memory) { m.owner, m.guest = m.owner-6*gib, 6*gib }
+	for _, l := range []layout{usualLayout(), {slice: "5spot.slice", v1: true}} {
+		require.Equal(t, 2, endsAt(t, os.Getenv("PATH"), l, busy().with(asGuest), needed().with(asGuest)), l)
+	}
+}
+
+func TestWatchMemory_CountsWhatIsSwappedDuringTheLoan(t *testing.T) {
+	t.Parallel()
+	earlier := func(m *memory) { m.swapped = 3 * gib }
+	returned := func(m *memory) { m.swapped, m.swapCached = gib, gib }
+	for name, states := range map[string][]memory{
+		"swapping hides no shortage":      {busy(), busy().swapping(gib), needed().swapping(gib)},
+		"earlier swap does not count":     {busy().with(earlier), busy().with(earlier), needed().with(earlier)},
+		"earlier swap is freed and taken": {busy().with(earlier), busy(), needed().swapping(gib)},
+		"pages have returned":             {busy(), busy().with(returned), needed().with(returned)},
+		"at most an eighth counts": {
+			busy(), needed().swapping(4*gib + 1), needed().swapping(4 * gib),
+		},
+	} {
+		require.Equal(t, 3, endsAt(t, os.Getenv("PATH"), usualLayout(), states...), name)
+	}
+}
+
+// k0s has the size that was measured with 20 pods. zram shrinks the owner's pages to a third.
+func TestDefaultReserve_LeavesRoomBesideFullPods(t *testing.T) {
+	t.Parallel()
+	for _, desk := range []struct{ total, owner, files, growth int }{
+		{8 * gib, 4500, 400, 512}, {16 * gib, 6300, 900, 768}, {32 * gib, 14300, 1500, 1536}, {128 * gib, 64 * gib, 8 * gib, 4 * gib},
+	} {
+		m := memory{total: desk.total, owner: desk.owner, ownerFiles: desk.files}
+		reserve := m.defaultReserve(t, usualLayout(), Join{Idle: true})
+		m.pods, m.k0s, m.k0sFiles = m.total-reserve, 256, 250
+		states := []memory{m, m.with(func(m *memory) { m.owner += desk.growth })}
+		for _, swapped := range []int{m.total / 16, m.total / 8, m.total / 4} {
+			states = append(states, m.swapping(swapped).with(func(m *memory) { m.zram = swapped / 3 }))
+		}
+		states = append(states, m.with(func(m *memory) { m.owner = reserve - m.k0s - m.ownerFiles - 255 }))
+		require.Equal(t, len(states), endsAt(t, os.Getenv("PATH"), usualLayout(), states...), fmt.Sprint(desk))
+	}
+}
+
+func TestWatchMemory_ChecksMoreOftenAsLessIsSpare(t *testing.T) {
+	t.Parallel()
+	var checks []kernelFiles
+	for _, spare := range []int{20 * gib, 2 * gib, 2*gib - 1, gib, 512, 511, -gib} {
+		m := memory{total: 32 * gib, ownerFiles: 2 * gib, pods: 100, owner: 30*gib - 100 - spare}
+		checks = append(checks, m.files(usualLayout()))
+	}
+	h := newHost(t, os.Getenv("PATH"))
+	require.Zero(t, h.watchMemory(t, usualLayout(), "", checks...))
+	require.Equal(t, []string{"0.5", "0.5", "0.4", "0.3", "0.2", "0.1", "0.1"}, strings.Fields(h.read(t, "pauses")))
+}
+
+// The pods free memory between the two readings of the first check.
+func TestWatchMemory_ConfirmsAShortage(t *testing.T) {
+	t.Parallel()
+	const change = `read_free_lists() { free_lists=0; [ $check != 1 ] || cp "$root/freed" "$root/proc/meminfo"; }`
+	h, l := newHost(t, os.Getenv("PATH")), usualLayout()
+	h.write(t, "freed", busy().meminfo())
+	require.Equal(t, 2, h.watchMemory(t, l, change, needed().files(l), needed().files(l)))
 }
 
 func TestWatchMemory_KeepsLoanWhileAFileIsUnreadable(t *testing.T) {
@@ -200,11 +162,11 @@ func TestWatchMemory_KeepsLoanWhileAFileIsUnreadable(t *testing.T) {
 		l := usualLayout()
 		good := needed().with(func(m *memory) { m.zfs = 1 }).files(l)
 		var checks []kernelFiles
-		for name, content := range good {
-			if !strings.ContainsAny(content, "02") || name == "proc/zoneinfo" {
-				continue
-			}
-			for _, damaged := range []string{"", strings.NewReplacer("0", "x", "2", "x").Replace(content)} {
+		for _, name := range []string{
+			"proc/meminfo", "proc/spl/kstat/zfs/arcstats", l.top() + "memory.stat", l.top() + l.slice + "/memory.stat",
+			l.pods() + "/memory.stat", l.pods() + "/memory.current",
+		} {
+			for _, damaged := range []string{"", strings.NewReplacer("0", "x", "2", "x").Replace(good[name])} {
 				checks = append(checks, maps.Clone(good))
 				checks[len(checks)-1][name] = damaged
 			}
@@ -228,25 +190,35 @@ func TestWatchMemory_KeepsLoanWhileAFileIsMissing(t *testing.T) {
 
 func TestWatchMemory_KillsPodsBeforeItStartsAProgram(t *testing.T) {
 	t.Parallel()
-	// After the first pause, no program is found, and give_back tells whether the pods are killed.
-	const setUp = `sleep() { cp -R "$root/checks/1/." "$root" && sleep() { PATH=/nonexistent; echo $needed >"$max"; }; }
-max=$root/sys/fs/cgroup/kubepods.slice/kubepods/memory.max needed=max
-give_back() { read -r killed <"${max%/*}/cgroup.kill"; printf '%s\n' "$killed" "$2" "$1" >"$root/given-back"; }`
+	// After the last reading, no program is found, and give_back tells whether the pods are killed.
+	const setUp = `read_free_lists() { free_lists=0 PATH=/nonexistent; }
+give_back() { read -r killed <"$pods_cgroup/cgroup.kill"; printf '%s\n' "$killed" "$2" "$1" >"$root/given-back"; }`
 	onEachShell(t, func(t *testing.T, path string) {
-		full := busy().with(func(m *memory) { m.pods = 26 * gib })
-		require.Equal(t, 1, newHost(t, path).watchMemory(t, usualLayout(), setUp, full.files(usualLayout())))
+		require.Equal(t, 1, newHost(t, path).watchMemory(t, usualLayout(), setUp, needed().files(usualLayout())))
 	})
 }
 
-func TestWatchMemory_PausesOnlyK0s(t *testing.T) {
+func TestWatchMemory_GivesSizesAsReason(t *testing.T) {
+	t.Parallel()
+	h, l := newHost(t, os.Getenv("PATH")), usualLayout()
+	short := needed().swapping(300).with(func(m *memory) { m.zfs, m.freeLists = 20, 4 })
+	require.Equal(t, 2, h.watchMemory(t, l, "", busy().files(l), short.files(l)))
+	require.Contains(t, h.read(t, "given-back"),
+		"\nmemory: 1835 MiB were available (1024 MiB mapped, 300 MiB newly swapped), and pods held 24576 MiB\n")
+}
+
+// A guard that is killed after the pause leaves k0s stopped, so each guard first continues it.
+func TestWatchMemory_ContinuesAndPausesOnlyK0s(t *testing.T) {
 	t.Parallel()
 	l := usualLayout()
-	files := needed().files(l)
-	files[l.top()+l.slice+"/k0sworker.service/cgroup.procs"] = "0\n9004711\n9004712\n"
-	files["proc/9004711/comm"], files["proc/9004712/comm"] = "iptables\n", "k0s\n"
-	h := newHost(t, os.Getenv("PATH"))
-	require.Equal(t, 1, h.watchMemory(t, l, `kill() { echo "$*" >>"$root/signals"; }`, files))
-	require.Equal(t, "-STOP 9004712\n", h.read(t, "signals"))
+	for want, state := range map[string]memory{"-CONT 9004712\n": busy(), "-CONT 9004712\n-STOP 9004712\n": needed()} {
+		files := state.files(l)
+		files[l.top()+l.slice+"/k0sworker.service/cgroup.procs"] = "0\n9004711\n9004712\n"
+		files["proc/9004711/comm"], files["proc/9004712/comm"] = "iptables\n", "k0s\n"
+		h := newHost(t, os.Getenv("PATH"))
+		h.watchMemory(t, l, `kill() { echo "$*" >>"$root/signals"; }`, files)
+		require.Equal(t, want, h.read(t, "signals"))
+	}
 }
 
 func TestWatchMemory_EndsWithTheLoan(t *testing.T) {
@@ -273,7 +245,7 @@ func TestGuard_RequestsReclaimWhenOwnerNeedsMemory(t *testing.T) {
 			// The first two processes listen on the pipes.
 			h.callGuard(t, `start_listening; set -- $listeners; shift 2; [ $# = 0 ] || wait "$1"`)
 			require.Equal(t, idle, h.has(leavingPath))
-			require.Equal(t, idle, strings.Contains(h.read(t, "calls"), "reclaim-reason=memory: the owner needs more than spec.memoryReserve "))
+			require.Equal(t, idle, strings.Contains(h.read(t, "calls"), "reclaim-reason=memory: 1535 MiB were available "))
 		}
 	})
 }

@@ -15,21 +15,26 @@ import (
 // gib is the number of MiB in a GiB.
 const gib = 1024
 
-// memory is the state of a host's memory at one check, in MiB. Shared memory is also mapped.
+// memory is the state of a host's memory at one check, in MiB. The sizes of the owner, the pods and k0s
+// are what their programs have in memory, without files. Shared memory is also mapped.
 type memory struct {
-	total, reserve                                int
-	owner, ownerFiles, ownerShared                int
-	pods, podFiles, podShared, podCache, podSlabs int
-	k0s, zfs, drivers, freeLists                  int
-	// waiter is a cgroup that has waited for so many seconds, and has hit its limit so many times.
-	waiter                         string
-	waitPercent, waited, limitHits int
+	total                          int
+	owner, ownerFiles, ownerShared int
+	pods, podFiles, podShared      int
+	k0s, k0sFiles                  int
+	// swapped is the swap in use. swapCached is the part of it that has returned to memory.
+	swapped, swapCached       int
+	zram, zfs, gpu, freeLists int
+	// guest is the memory of a VirtualBox guest.
+	guest int
 }
 
 // layout is the way in which a host arranges the cgroups of the cluster.
 type layout struct {
 	slice             string
 	v1, systemdDriver bool
+	// bareRoot is a kernel whose root cgroup has no memory.stat.
+	bareRoot bool
 }
 
 func usualLayout() layout { return layout{slice: "kubepods.slice"} }
@@ -53,51 +58,53 @@ type kernelFiles map[string]string
 
 func inBytes(mib int) string { return strconv.Itoa(mib << 20) }
 
-// addCgroup adds the files of a cgroup that has the pods and k0s of m.
-func (f kernelFiles) addCgroup(l layout, group string, m memory) {
-	usage, cache := m.k0s+m.pods+m.podFiles+m.podShared+m.podCache, inBytes(m.podCache)
-	mapped, shared, active := inBytes(m.podFiles+m.podShared), inBytes(m.podShared), inBytes(m.podFiles)
-	anon := inBytes(m.k0s + m.pods)
+// addCgroup adds the files of a cgroup with so much memory, of which files are mapped files, and shared is
+// shared memory.
+func (f kernelFiles) addCgroup(l layout, group string, usage, files, shared int) {
+	usageFile, statistics := "memory.current", "anon 1\nshmem %s\nfile_mapped %s\nfile_dirty 1\n"
 	if l.v1 {
-		f[group+"/memory.usage_in_bytes"] = inBytes(usage) + "\n"
-		f[group+"/memory.stat"] = "shmem 0\nmapped_file 0\ninactive_file 0\nactive_file 0\ntotal_rss " + anon + "\ntotal_shmem " + shared +
-			"\ntotal_mapped_file " + mapped + "\ntotal_inactive_file " + cache + "\ntotal_active_file " + active + "\n"
-		return
+		usageFile, statistics = "memory.usage_in_bytes", "shmem 1\nmapped_file 1\ntotal_shmem %s\ntotal_mapped_file %s\ntotal_dirty 1\n"
 	}
-	f[group+"/memory.current"] = inBytes(usage+m.podSlabs) + "\n"
-	f[group+"/memory.stat"] = "anon " + anon + "\nshmem " + shared + "\nfile_mapped " + mapped + "\ninactive_file " + cache +
-		"\nactive_file " + active + "\nslab_reclaimable " + inBytes(m.podSlabs) + "\n"
+	f[path.Join(group, usageFile)] = inBytes(usage) + "\n"
+	f[path.Join(group, "memory.stat")] = fmt.Sprintf(statistics, inBytes(shared), inBytes(files+shared))
+}
+
+func (m memory) meminfo() string {
+	shared := m.ownerShared + m.podShared
+	available := max(0, m.total-m.owner-m.pods-m.k0s-shared-m.zram-m.zfs-m.gpu-m.freeLists-m.guest)
+	mapped := m.ownerFiles + m.podFiles + m.k0sFiles + shared + m.guest
+	return fmt.Sprintf(`MemTotal: %d kB
+MemFree: 0 kB
+MemAvailable: %d kB
+SwapCached: %d kB
+SwapTotal: %d kB
+SwapFree: %d kB
+Mapped: %d kB
+Shmem: %d kB
+GPUReclaim: %d kB
+`, m.total<<10, available<<10, m.swapCached<<10, m.total<<10, (m.total-m.swapped)<<10, mapped<<10, shared<<10, m.gpu<<10)
 }
 
 // files returns what the kernel shows for m.
 func (m memory) files(l layout) kernelFiles {
-	shared := m.ownerShared + m.podShared
-	available := max(0, m.total-m.owner-m.pods-m.k0s-m.zfs-m.drivers-m.freeLists-shared)
-	f := kernelFiles{l.top() + "memory.stat": "", "proc/meminfo": fmt.Sprintf(
-		"MemTotal: %d kB\nMemFree: 0 kB\nMemAvailable: %d kB\nAnonPages: %d kB\nMapped: %d kB\nShmem: %d kB\nSlab: 0 kB\n",
-		m.total<<10, available<<10, (m.owner+m.pods+m.k0s)<<10, (m.ownerFiles+m.podFiles+shared)<<10, shared<<10)}
+	f := kernelFiles{"proc/meminfo": m.meminfo()}
 	f["proc/zoneinfo"] = strings.Repeat(fmt.Sprintf("    cpu: 0\n      count: %d\n      high: 7\n", m.freeLists<<7), 2)
-	onlyPods := m
-	onlyPods.k0s = 0
-	f.addCgroup(l, l.pods(), onlyPods)
-	if l.systemdDriver {
-		f.addCgroup(l, path.Dir(l.pods()), onlyPods)
-		f.addCgroup(l, l.top()+l.slice, memory{k0s: m.k0s})
-	} else {
-		f.addCgroup(l, l.top()+l.slice, m)
+	if !l.bareRoot {
+		f.addCgroup(l, l.top(), m.total, m.ownerFiles+m.podFiles+m.k0sFiles, m.ownerShared+m.podShared)
 	}
-	if l.v1 {
-		f[l.pods()+"/memory.limit_in_bytes"] = inBytes(m.total-m.reserve) + "\n"
+	pods := m.pods + m.podFiles + m.podShared
+	f.addCgroup(l, l.pods(), pods, m.podFiles, m.podShared)
+	if l.systemdDriver {
+		f.addCgroup(l, path.Dir(l.pods()), pods, m.podFiles, m.podShared)
+		f.addCgroup(l, l.top()+l.slice, m.k0s+m.k0sFiles, m.k0sFiles, 0)
 	} else {
-		f[l.pods()+"/memory.max"] = inBytes(m.total-m.reserve) + "\n"
+		f.addCgroup(l, l.top()+l.slice, pods+m.k0s+m.k0sFiles, m.podFiles+m.k0sFiles, m.podShared)
+	}
+	if !l.v1 {
 		f[l.pods()+"/cgroup.kill"], f[l.top()+"cgroup.controllers"] = "", "cpu memory\n"
 	}
 	if m.zfs > 0 {
 		f["proc/spl/kstat/zfs/arcstats"] = "name type data\nc_min 4 0\nc_max 4 1\nsize 4 " + inBytes(m.zfs) + "\n"
-	}
-	if m.waiter != "" {
-		f[l.top()+m.waiter+"/memory.pressure"] = fmt.Sprintf("some avg10=%d.08 avg60=0.00 avg300=0.00 total=%d\n", m.waitPercent, m.waited*1e6)
-		f[l.top()+m.waiter+"/memory.events"] = fmt.Sprintf("low 0\nhigh 0\nmax %d\noom 0\n", m.limitHits)
 	}
 	return f
 }
@@ -105,7 +112,7 @@ func (m memory) files(l layout) kernelFiles {
 // watchScript runs watch_memory without pauses. Each sleep puts the files of the next check in place.
 const watchScript = `root=$1 check=0
 . "$root/scripts"
-sleep() { check=$((check + 1)) && [ -d "$root/checks/$check" ] && cp -R "$root/checks/$check/." "$root"; }
+sleep() { echo "$*" >>"$root/pauses" && check=$((check + 1)) && [ -d "$root/checks/$check" ] && cp -R "$root/checks/$check/." "$root"; }
 give_back() { printf '%s\n' "$check" "$2" "$1" >>"$root/given-back"; }
 eval "$2"
 sleep && can_watch_memory && watch_memory`
@@ -130,7 +137,7 @@ func (h host) watchMemory(t *testing.T, l layout, setUp string, checks ...kernel
 	}
 	lines := strings.Split(strings.TrimSpace(h.read(t, "given-back")), "\n")
 	require.Len(t, lines, 3, "the loan ends once")
-	require.Equal(t, "memory: the owner needs more than spec.memoryReserve", lines[1])
+	require.Regexp(t, "^memory: ", lines[1])
 	check, err := strconv.Atoi(lines[0])
 	require.NoError(t, err)
 	return check
@@ -144,4 +151,20 @@ func endsAt(t *testing.T, shellPath string, l layout, states ...memory) int {
 		checks = append(checks, state.files(l))
 	}
 	return newHost(t, shellPath).watchMemory(t, l, "", checks...)
+}
+
+// defaultReserve returns the reserve in MiB with which a host in state m joins.
+func (m memory) defaultReserve(t *testing.T, l layout, join Join) int {
+	t.Helper()
+	h := newHost(t, os.Getenv("PATH"))
+	for name, content := range m.files(l) {
+		if !strings.Contains(name, l.slice) {
+			h.write(t, name, content)
+		}
+	}
+	status, output := h.joinAs(t, join)
+	require.Zero(t, status, output)
+	reserve, err := strconv.Atoi(strings.TrimSuffix(h.expand(t, ReservedMemory), "Mi"))
+	require.NoError(t, err)
+	return reserve
 }

@@ -2,23 +2,36 @@
 # The functions of join.sh that keep memory and disk space for the owner. They write only to the uploads
 # and the record.
 
-# reserved_memory prints the memory that pods cannot use. The default covers what is in use, plus a
-# sixteenth of all. It fails if less than 256 MiB remain, with which the kubelet starts no pod or does
-# not start at all. The status is 3 if the memory in use is the cause. Huge pages count twice: they
-# are in use, and the kubelet subtracts them from what remains.
-#
-# With idle priority, memory.sh counts mapped files as in use once they exceed an eighth of the memory.
-# They count here from a sixteenth, so that an owner who does not grow stays within the default.
+# KiB for k0s, the kubelet, containerd and the shims, which lie outside the pods' limit, and for some
+# growth of the owner.
+K0S_ROOM=524288
+
+# room_for_guard prints what the default reserve also needs with idle priority, so that memory.sh finds
+# no shortage beside full pods: K0S_ROOM, and the mapped files.
+room_for_guard() {
+  if [ -z "$(values priority)" ]; then
+    echo 0
+    return
+  fi
+  files=0
+  if find_memory_controller && read_host; then
+    read_host_files
+  fi
+  order 0 "$files"
+  echo $((K0S_ROOM + larger))
+}
+
+# reserved_memory prints the memory that pods cannot use. The default covers what is in use, a sixteenth
+# of all, and room_for_guard. It fails if less than 256 MiB remain, with which the kubelet starts no pod
+# or does not start at all. The status is 3 if the memory in use is the cause. Huge pages count twice:
+# they are in use, and the kubelet subtracts them from what remains.
 reserved_memory() {
-  read_zfs_cache
-  awk -v wanted="$(values reserve)" -v cache="$zfs_cache" -v idle="$(values priority)" '
+  read_caches
+  awk -v wanted="$(values reserve)" -v caches="$caches" -v room="$(room_for_guard)" '
     $1 == "MemTotal:" { total = $2 }
-    $1 == "Mapped:" { mapped += $2 }
-    $1 == "Shmem:" { mapped -= $2 }
     $1 == "Hugetlb:" { huge = $2 }
-    $1 == "MemAvailable:" { used = total - $2 - cache + total / 16 }
+    $1 == "MemAvailable:" { used = total - $2 - caches + total / 16 + room }
     END {
-      if (idle != "" && mapped > total / 16) used += mapped
       size["Mi"] = 1024; size["Gi"] = 1024 * 1024; size["M"] = 1e6 / 1024; size["G"] = 1e9 / 1024; size["%"] = total / 100
       number = unit = wanted
       sub(/^[0-9.]*/, "", unit)

@@ -44,32 +44,20 @@ func TestJoin_RefusesDiskOnWhichKubeletTakesNoPod(t *testing.T) {
 	}
 }
 
-func TestJoin_CountsCacheOfZFSAsAvailable(t *testing.T) {
+func TestJoin_DefaultReserveCoversWhatTheGuardCounts(t *testing.T) {
 	t.Parallel()
-	h := newHost(t, os.Getenv("PATH"))
-	h.write(t, "proc/meminfo", "MemTotal: 67108864 kB\nMemAvailable: 16777216 kB\n")
-	h.write(t, "proc/spl/kstat/zfs/arcstats", "name type data\nc_min 4 2147483648\nsize 4 34359738368\n")
-	status, output := h.joinAs(t, Join{})
-	require.Zero(t, status, output)
-	require.Equal(t, "22528Mi", h.expand(t, ReservedMemory), "48 GiB in use, less 30 of the cache, plus a sixteenth")
-}
-
-// Otherwise the guard would find a sleeping owner over his reserve, and pods alone could end the loan.
-func TestJoin_DefaultReserveCoversManyMappedFiles(t *testing.T) {
-	t.Parallel()
-	for name, test := range map[string]struct {
-		mapped, want string
-		idle         bool
-	}{
-		"few":             {"2097152", "7168Mi", true},
-		"many":            {"3145728", "9216Mi", true},
-		"normal priority": {"3145728", "7168Mi", false},
+	desk := memory{total: 16 * gib, owner: 5 * gib, ownerShared: gib, ownerFiles: 300}
+	const normal, idle = 7 * gib, 7*gib + 300 + 512 // what is in use, and a sixteenth
+	require.Equal(t, normal, desk.defaultReserve(t, usualLayout(), Join{}))
+	for _, l := range []layout{usualLayout(), {slice: "5spot.slice", v1: true}, {slice: "5spot.slice", bareRoot: true}} {
+		require.Equal(t, idle, desk.defaultReserve(t, l, Join{Idle: true}), l)
+	}
+	for name, change := range map[string]func(m *memory){
+		"the cache of ZFS":      func(m *memory) { m.zfs = 8 * gib },
+		"the cache of a GPU":    func(m *memory) { m.gpu = 8 * gib },
+		"a guest of VirtualBox": func(m *memory) { m.owner, m.guest = gib, 4*gib },
 	} {
-		h := newHost(t, os.Getenv("PATH"))
-		h.write(t, "proc/meminfo", "MemTotal: 16777216 kB\nMemAvailable: 10485760 kB\nMapped: "+test.mapped+" kB\nShmem: 1048576 kB\n")
-		status, output := h.joinAs(t, Join{Idle: test.idle})
-		require.Zero(t, status, output)
-		require.Equal(t, test.want, h.expand(t, ReservedMemory), name)
+		require.Equal(t, idle, desk.with(change).defaultReserve(t, usualLayout(), Join{Idle: true}), name)
 	}
 }
 
