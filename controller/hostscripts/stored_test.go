@@ -85,7 +85,7 @@ func TestStoredHost_IsLeftAsFound(t *testing.T) {
 				h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n") // it changes only in the cluster's namespace
 			}
 			if joinsAgain {
-				h.lend(t, Join{Idle: true, Cluster: storedCluster, Directories: []string{dataDirectory}})
+				h.lend(t, Join{Idle: true, Cluster: storedCluster, Directories: []string{"/var/lib/k0s"}})
 			}
 			h.cleanUp(t, storedCluster+"/ws-1")
 			require.Equal(t, before, h.tree(t), name)
