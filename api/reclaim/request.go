@@ -37,6 +37,10 @@ func MatchedProgram(reason string) string {
 	return entry
 }
 
+// IsForMemory reports whether a reason is that of a host that is short of memory. The text after
+// "memory:" differs between versions of the host's guard.
+func IsForMemory(reason string) bool { return strings.HasPrefix(reason, "memory:") }
+
 // Annotations returns the three annotations of the request.
 func (r Request) Annotations() map[string]string {
 	return map[string]string{

@@ -61,8 +61,8 @@ const (
 	// ConditionTaintOwnershipConflict, present while true: another client has applied a taint of
 	// spec.nodeTaints with another value. The controller does not overwrite it.
 	ConditionTaintOwnershipConflict = "TaintOwnershipConflict"
-	// ConditionReclaimed: the machine was reclaimed by its owner, and is held out until it is
-	// released.
+	// ConditionReclaimed: the machine was reclaimed by its owner or for a shortage of memory, and is
+	// held out until it is released.
 	ConditionReclaimed = "Reclaimed"
 	// ConditionNodeIdentityMismatch, present while true: Cluster API mapped the Machine to a Node that
 	// may belong to another machine. The controller does not change that Node.

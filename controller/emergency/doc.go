@@ -1,5 +1,5 @@
 // Package emergency removes a machine from its child cluster without drain, because its owner needs
-// it now or because spec.killSwitch is true.
+// it now, its host is short of memory, or spec.killSwitch is true.
 //
 //	Node cordoned, pods marked ─┐ (in parallel)
 //	status.reclaim stored ──────┴→ Node, Machine and pods deleted → remaining pods not Ready

@@ -83,7 +83,7 @@ func (r *Reconciler) confirm(ctx context.Context, s *scope, found finding) (bool
 		Removal:     v1beta1.Removal{NodeName: node.Name, NodeUID: node.UID, MachineUID: found.machine.GetUID(), ObservedAt: *now},
 		Reason:      request.Reason,
 		RequestedAt: times.Micro(request.At),
-		ReturnsAt:   returnsAt(s.sm, found.machine.GetCreationTimestamp().Time, node.Created, now.Time),
+		ReturnsAt:   returnsAt(s.sm, request.Reason, found.machine.GetCreationTimestamp().Time, node.Created, now.Time),
 	}
 	s.steps = s.reclaim.Removal.DeepCopy()
 	ctrl.LoggerFrom(ctx).Info("Emergency removal begins", "node", node.Name, "reason", request.Reason, "reclaim", s.reclaim.ID)

@@ -15,6 +15,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/capi"
@@ -52,8 +53,12 @@ func (r *Reconciler) storeRecord(ctx context.Context, s *scope) error {
 func describe(status *v1beta1.ScheduledMachineStatus, generation int64) {
 	meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionReclaimWaiting)
 	status.Phase, status.Message = v1beta1.PhaseEmergencyRemove, "The machine is being removed without drain, because spec.killSwitch is true"
-	if reclaim := status.Reclaim; reclaim.Holds() {
-		status.Message = "The machine is being removed without drain, because its owner needs it (" + reclaim.Reason + ")"
+	if held := status.Reclaim; held.Holds() {
+		cause := "its owner needs it"
+		if reclaim.IsForMemory(held.Reason) {
+			cause = "the host is short of memory"
+		}
+		status.Message = "The machine is being removed without drain, because " + cause + " (" + held.Reason + ")"
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
 			Type: v1beta1.ConditionReclaimed, Status: metav1.ConditionTrue, Reason: v1beta1.ReasonEmergencyReclaim,
 			Message: status.Message, ObservedGeneration: generation,

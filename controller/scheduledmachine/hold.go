@@ -16,7 +16,7 @@ import (
 	"5spot.finos.org/node-reclaim/internal/times"
 )
 
-// updateHold keeps a reclaimed machine out of its cluster until returnAfter is over or a user
+// updateHold keeps a reclaimed machine out of its cluster until its hold is over or a user
 // releases it.
 func (r *Reconciler) updateHold(ctx context.Context, s *scope) (wait, error) {
 	if s.deleted() {
@@ -137,14 +137,7 @@ func (r *Reconciler) disableSchedule(ctx context.Context, s *scope) error {
 // returns.
 func (s *scope) heldMessage() string {
 	reclaimed := s.sm.Status.Reclaim
-	program := reclaim.MatchedProgram(reclaimed.Reason)
-	message := "Reclaimed: " + program + " was started on the host. "
-	switch {
-	case reclaimed.Reason == "":
-		message = "Reclaimed by its owner. "
-	case program == "":
-		message = "Reclaimed by its owner (" + reclaimed.Reason + "). "
-	}
+	message := reclaimCause(reclaimed.Reason) + ". "
 	if !s.sm.Spec.Returns() || reclaimed.ReturnsAt == nil {
 		return message + s.releaseCommand()
 	}
@@ -160,10 +153,23 @@ func (s *scope) heldMessage() string {
 	default:
 		message += "Rejoins " + s.clock(at)
 	}
-	if program != "" {
+	if program := reclaim.MatchedProgram(reclaimed.Reason); program != "" {
 		message += " if " + program + " is not running"
 	}
 	return message
+}
+
+// reclaimCause returns the sentence that says why a machine was removed, without its full stop.
+func reclaimCause(reason string) string {
+	switch program := reclaim.MatchedProgram(reason); {
+	case program != "":
+		return "Reclaimed: " + program + " was started on the host"
+	case reclaim.IsForMemory(reason):
+		return "Reclaimed because the host was short of memory (" + reason + ")"
+	case reason != "":
+		return "Reclaimed by its owner (" + reason + ")"
+	}
+	return "Reclaimed by its owner"
 }
 
 // clock formats a time in the zone of the schedule: with the weekday within the next week,
