@@ -19,20 +19,20 @@ func (d hostFixture) exceedReserve() {
 	require.Zero(d.t, d.Containers())
 }
 
-func TestMemory_IsAReclaimThatNamesTheReserve(t *testing.T) {
+func TestMemory_IsAReclaimWithTheReasonOfTheGuard(t *testing.T) {
 	withLent(t, "", func(t *testing.T, d hostFixture) {
 		d.exceedReserve()
 		require.True(t, d.nodeGone())
 		d.awaitOut(v1beta1.PhaseDisabled)
 
-		const held = "Reclaimed by its owner (" + sim.MemoryReason + "). Rejoins on Tuesday at 07:00 UTC"
+		const held = "Reclaimed because the host was short of memory (" + sim.MemoryReason + "). Rejoins on Monday at 19:30 UTC"
 		require.Equal(t, held, d.SM().Status.Message)
 		require.Equal(t, held, d.Condition(v1beta1.ConditionReclaimed).Message)
 		require.Equal(t, sim.MemoryReason, d.SM().Status.Reclaim.Reason)
 		d.requireEvents(1, v1beta1.ReasonEmergencyReclaim)
-		require.Contains(t, d.Events()[v1beta1.ReasonEmergencyReclaim][0], "spec.memoryReserve")
+		require.Contains(t, d.Events()[v1beta1.ReasonEmergencyReclaim][0], sim.MemoryReason)
 
-		d.w.Always("it is held out", 12*time.Hour-time.Minute, func() bool { return d.Machine() == nil })
+		d.w.Always("it is held out", 29*time.Minute, func() bool { return d.Machine() == nil })
 		d.AwaitLent(5 * time.Minute)
 	})
 }
@@ -52,7 +52,7 @@ func withSuspendedRequest(t *testing.T, scenario func(*testing.T, hostFixture)) 
 	withOptions(t, sim.Options{Flags: sim.Flags{SuspendEject: true}}, func(t *testing.T, d hostFixture) {
 		d.add("").AwaitLent(5 * time.Minute)
 		d.exceedReserve()
-		d.awaitCondition("Reclaimed=False/ReclaimSuspended", "spec.memoryReserve")
+		d.awaitCondition("Reclaimed=False/ReclaimSuspended", sim.MemoryReason)
 		scenario(t, d)
 	})
 }
@@ -82,7 +82,7 @@ func TestMemory_WithoutAListLeadsToAReplacementWithBackoff(t *testing.T) {
 		var pauses []time.Duration
 		for range 4 {
 			d.exceedReserve()
-			d.awaitCondition("Reclaimed=False/ReclaimIgnored", "spec.memoryReserve")
+			d.awaitCondition("Reclaimed=False/ReclaimIgnored", sim.MemoryReason)
 			pauses = append(pauses, d.w.Await("pods run again", 2*time.Hour, func() bool { return d.Containers() > 0 }))
 			require.Nil(t, d.SM().Status.Reclaim)
 		}
