@@ -51,7 +51,7 @@ func Explain(err error) error {
 	_, known := errors.AsType[*explained](err)
 	_, refused := errors.AsType[*RefusedError](err)
 	_, missing := errors.AsType[*secretError](err)
-	if err == nil || known || refused || missing || errors.Is(err, ErrConnecting) {
+	if err == nil || known || refused || missing || errors.Is(err, ErrConnecting) || errors.Is(err, ErrReading) {
 		return err
 	}
 	return &explained{text: classify(err), cause: err}

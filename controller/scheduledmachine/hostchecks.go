@@ -5,13 +5,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
@@ -19,38 +14,40 @@ import (
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
-// childSettingsTimeout is short, because most hosts also pass the checks that they could skip.
-const childSettingsTimeout = 2 * time.Second
+// awaitingSettings begins the message while the checks of a new Machine are unknown.
+const awaitingSettings = "Waiting to read which checks the host needs: "
 
-// hostChecks returns how the host of a new Machine is checked.
-func hostChecks(ctx context.Context, s *scope) k0smotron.Checks {
+// hostChecks returns how the host of a new Machine is checked. After an error, the result is that for
+// a child cluster of which nothing is known.
+func hostChecks(ctx context.Context, s *scope) (k0smotron.Checks, error) {
 	if !k0smotron.GetsJoinCheck(s.sm) {
-		return k0smotron.Checks{}
+		return k0smotron.Checks{}, nil
 	}
-	child := readChildSettings(ctx, s.child)
-	return k0smotron.Checks{Skipped: k0smotron.SkippedChecks(s.sm, child, s.now), PodNetwork: k0smotron.PodNetworkOf(child, s.cluster)}
+	child, err := readChildSettings(ctx, s)
+	return k0smotron.Checks{Skipped: k0smotron.SkippedChecks(s.sm, child, s.now), PodNetwork: k0smotron.PodNetworkOf(child, s.cluster)}, err
 }
 
-// readChildSettings reads from the API server. A watch would need rights that a limited kubeconfig
-// may lack.
-func readChildSettings(ctx context.Context, child *childcluster.Connection) k0smotron.Child {
-	if child == nil {
-		return k0smotron.Child{}
+// readChildSettings returns no error for a child cluster without a connection.
+func readChildSettings(ctx context.Context, s *scope) (k0smotron.Child, error) {
+	if s.child == nil {
+		return k0smotron.Child{}, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, childSettingsTimeout)
-	defer cancel()
-	var daemonSets appsv1.DaemonSetList
-	var profiles, proxies corev1.ConfigMapList
-	system := client.InNamespace(metav1.NamespaceSystem)
-	err := child.Do(ctx, func(ctx context.Context) error {
-		return errors.Join(child.Client.List(ctx, &daemonSets),
-			child.Client.List(ctx, &profiles, system, client.MatchingLabels{k0smotron.ProfileLabel: "default"}),
-			child.Client.List(ctx, &proxies, system, client.MatchingLabels{"k8s-app": "kube-proxy"}))
-	})
-	if err != nil {
-		ctrl.LoggerFrom(ctx).V(1).Info("Cannot read which checks of the host apply to the child cluster", "cause", childcluster.Explain(err))
+	return s.child.Settings(ctx)
+}
+
+// awaitChildSettings returns the wait after an error of hostChecks. A failed read frees the place in the
+// join queue, which the hosts of other clusters need.
+func awaitChildSettings(ctx context.Context, s *scope, err error) wait {
+	message := awaitingSettings + childcluster.Explain(err).Error()
+	if errors.Is(err, childcluster.ErrReading) {
+		return wait{message: message, until: s.after(slowReadInterval), inJoinQueue: true}
 	}
-	return k0smotron.Child{DaemonSets: daemonSets.Items, DefaultProfiles: profiles.Items, ProxyConfigs: proxies.Items}
+	ctrl.LoggerFrom(ctx).V(1).Info("Reading the settings of the child cluster failed", "cause", err.Error())
+	return wait{message: message, until: s.after(protectionInterval)}
+}
+
+func (s *scope) awaitsChildSettings() bool {
+	return strings.HasPrefix(s.waiting.message, awaitingSettings)
 }
 
 // skipsMoreChecks reports whether the host has failed a check that can be skipped, and a new Machine
@@ -62,7 +59,8 @@ func skipsMoreChecks(ctx context.Context, s *scope) bool {
 		return false
 	}
 	recorded := strings.Fields(s.machine.GetAnnotations()[v1beta1.SkippedChecksAnnotation])
-	return slices.ContainsFunc(hostChecks(ctx, s).Skipped, func(check string) bool { return !slices.Contains(recorded, check) })
+	checks, err := hostChecks(ctx, s)
+	return err == nil && slices.ContainsFunc(checks.Skipped, func(check string) bool { return !slices.Contains(recorded, check) })
 }
 
 // podNetworkChanged reports whether the host has failed a check that depends on the cluster's network,
@@ -74,9 +72,9 @@ func podNetworkChanged(ctx context.Context, s *scope) bool {
 	if !dependsOnNetwork || !k0smotron.GetsJoinCheck(s.sm) {
 		return false
 	}
-	child := readChildSettings(ctx, s.child)
+	child, err := readChildSettings(ctx, s)
 	network := k0smotron.DescribePodNetwork(k0smotron.PodNetworkOf(child, s.cluster))
-	return len(child.DaemonSets) > 0 && network != s.machine.GetAnnotations()[v1beta1.PodNetworkAnnotation]
+	return err == nil && len(child.DaemonSets) > 0 && network != s.machine.GetAnnotations()[v1beta1.PodNetworkAnnotation]
 }
 
 // skipsDeclaredCheck reports whether the Machine skips a test of the firewall that the annotations now
@@ -92,5 +90,9 @@ func skipsDeclaredCheck(ctx context.Context, s *scope) bool {
 	exceeds := func(allowed []string) bool {
 		return slices.ContainsFunc(recorded, func(check string) bool { return check != hostscripts.CheckDisk && !slices.Contains(allowed, check) })
 	}
-	return exceeds(k0smotron.SkippedChecks(s.sm, k0smotron.Child{}, s.now)) && exceeds(hostChecks(ctx, s).Skipped)
+	if !exceeds(k0smotron.SkippedChecks(s.sm, k0smotron.Child{}, s.now)) {
+		return false
+	}
+	checks, _ := hostChecks(ctx, s) // a child cluster that cannot be read overrules nothing
+	return exceeds(checks.Skipped)
 }

@@ -10,11 +10,36 @@ import (
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 )
 
+const (
+	// attemptsWithProbe is the number of consecutive failed reconciles that each probe the host, so that
+	// a brief error delays nothing.
+	attemptsWithProbe = 3
+	// reprobeInterval is the shortest interval between the probes of further attempts.
+	reprobeInterval = 10 * time.Second
+)
+
 // probe is the result of one connection to a host.
 type probe struct {
 	subject probeSubject
 	at      time.Time
 	verdict hostprobe.Verdict
+}
+
+// keptProbe is a probe that later reconciles use instead of a connection. It never creates a Machine.
+type keptProbe struct {
+	probe
+	ageLimit time.Duration
+	// err is the error of the reconcile, if the probe is kept because a step keeps failing.
+	err error
+}
+
+// isCurrent reports whether the probe has not expired. It lasts longer while s.rereading is true,
+// because that prevents any attempt to join.
+func (p keptProbe) isCurrent(s *scope) bool {
+	if s.rereading {
+		return s.now.Sub(p.at) < hostprobe.Interval
+	}
+	return s.now.Sub(p.at) < p.ageLimit
 }
 
 // probeSubject has the facts whose change needs a new probe.
@@ -39,9 +64,8 @@ func (s *scope) probeSubject(identifies bool) probeSubject {
 // askHost sets s.host, with the host's key if identifies is true. It reuses a recent result of keepProbe.
 func (r *Reconciler) askHost(ctx context.Context, s *scope, identifies bool) (err error) {
 	subject := s.probeSubject(identifies)
-	kept, _ := r.probes.Load(key(s.sm))
-	if last, found := kept.(probe); found && last.subject == subject && s.now.Sub(last.at) < hostprobe.Interval {
-		s.host, s.probed = last.verdict, true
+	if kept := r.keptProbeOf(s); kept.subject == subject && kept.isCurrent(s) {
+		s.host, s.probed = kept.verdict, true
 		return nil
 	}
 	if identifies {
@@ -56,13 +80,42 @@ func (r *Reconciler) askHost(ctx context.Context, s *scope, identifies bool) (er
 	return nil
 }
 
-// keepProbe keeps the probe of a reconcile that has failed to write the status. The first retries follow
-// each other within milliseconds, and sshguard would block the controller's address if each one probed.
+// keptProbeOf returns the zero value if no probe is kept.
+func (r *Reconciler) keptProbeOf(s *scope) keptProbe {
+	stored, _ := r.probes.Load(key(s.sm))
+	kept, _ := stored.(keptProbe)
+	return kept
+}
+
+// keepProbe keeps the probe of a reconcile that is soon repeated, because it has failed or waits for a
+// slow child cluster. sshguard would block the controller's address if each repetition probed.
 func (r *Reconciler) keepProbe(s *scope, err error) {
-	switch {
-	case !errors.Is(err, errStoring):
+	var kept keptProbe
+	switch attempts := r.failures.Of(key(s.sm)).Attempts; {
+	case errors.Is(err, errStoring), s.awaitsChildSettings():
+		kept.ageLimit = hostprobe.Interval
+	case err != nil && attempts >= attemptsWithProbe:
+		kept.ageLimit, kept.err = reprobeInterval, err
+	case s.rereading: // see keptProbe.isCurrent
+	case attempts > 0:
+		return
+	default:
 		r.probes.Delete(key(s.sm))
-	case s.newProbe != nil:
-		r.probes.Store(key(s.sm), *s.newProbe)
+		return
 	}
+	if s.newProbe != nil {
+		kept.probe = *s.newProbe
+		r.probes.Store(key(s.sm), kept)
+	}
+}
+
+// awaitNewProbe ends a reconcile that would create a Machine with a kept probe. Another computer may
+// have taken the address since, and would get the join token. After a failed request it returns that
+// error again, so that the backoff grows until the probe has expired.
+func (r *Reconciler) awaitNewProbe(s *scope) (wait, error) {
+	if err := r.keptProbeOf(s).err; err != nil {
+		return wait{}, err
+	}
+	r.probes.Delete(key(s.sm))
+	return wait{message: creatingMessage, until: s.after(time.Millisecond), inJoinQueue: true}, nil
 }

@@ -68,6 +68,7 @@ func newFixture(t *testing.T, changes ...func(*v1beta1.ScheduledMachine)) *fixtu
 	children := childcluster.NewFake()
 	d.child, d.up = apiserver.With(), true
 	children.Connect(childcluster.Key(sm), d.child, d.child)
+	children.AwaitSettings(childcluster.Key(sm))
 	d.reconciler = &Reconciler{
 		Client: d.management.Writes(func(write string, run func() error) error {
 			d.writes = append(d.writes, write)
