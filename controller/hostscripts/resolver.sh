@@ -23,9 +23,26 @@ name_servers() {
   servers_in "$root$(resolver_file)" | grep -xE "$byte(\.$byte){3}|$group(:$group){7}|$groups::$groups"
 }
 
-# servers_for_pods prints at most three, like the kubelet. In a pod, a loopback address would lead
-# CoreDNS to itself, and it would exit.
-servers_for_pods() { name_servers | grep -vxE '127\..*|0\.0\.0\.0|::1?' | head -n 3; }
+# servers_for_pods leaves out loopback addresses. In a pod, they would lead CoreDNS to itself, and it
+# would exit.
+servers_for_pods() { name_servers | grep -vxE '127\..*|0\.0\.0\.0|::1?'; }
+
+# has_ipv4 PID reports whether the pod of a process has a default route for IPv4.
+has_ipv4() { grep -qsE '^[^[:space:]]+[[:space:]]+00000000[[:space:]]' "$root/proc/$1/net/route"; }
+
+# has_ipv6 PID reports whether the pod of a process has a global IPv6 address (scope 00).
+has_ipv6() { grep -qsE '^([0-9a-f]+ ){3}00 ' "$root/proc/$1/net/if_inet6"; }
+
+# reachable_from PID prints the addresses on its input whose IP family the pod of a process has.
+reachable_from() {
+  while read -r address; do
+    case $address in
+      *:*) has_ipv6 "$1" || continue ;;
+      *) has_ipv4 "$1" || continue ;;
+    esac
+    printf '%s\n' "$address"
+  done
+}
 
 # coredns_bundles prints the config.json of each sandbox and container of CoreDNS. containerd writes
 # these annotations, so a tenant cannot pass a pod off as CoreDNS.
@@ -36,11 +53,8 @@ coredns_bundles() {
     xargs grep -lsF '"io.kubernetes.cri.sandbox-name":"coredns-' /dev/null
 }
 
-coredns_sandboxes() {
-  coredns_bundles | while IFS= read -r config; do
-    grep -o '"io.kubernetes.cri.sandbox-id":"[0-9a-f]*"' "$config" | cut -d '"' -f 4
-  done | sort -u
-}
+# sandbox_of CONFIG prints the ID of the sandbox to which a config.json belongs.
+sandbox_of() { grep -so '"io.kubernetes.cri.sandbox-id":"[0-9a-f]*"' "$1" | cut -d '"' -f 4; }
 
 # has_own_servers FILE reports whether a pod has a name server that the host has never had. The
 # cluster's administrator has then chosen it.
@@ -75,19 +89,25 @@ remember_servers() {
   done
 }
 
-follow_name_servers() {
-  remember_servers
-  servers=$(servers_for_pods)
-  if [ -z "$servers" ]; then
+# update_pod FILE PID gives a pod at most three of the host's name servers, like the kubelet. If the
+# pod can reach none, as when a VPN lists only IPv6 servers, it keeps those that it has.
+update_pod() {
+  wanted=$(servers_for_pods | reachable_from "$2" | head -n 3)
+  current=$(servers_in "$1" | reachable_from "$2")
+  if [ -z "$wanted" ] || [ "$wanted" = "$current" ] || has_own_servers "$1"; then
     return 0
   fi
-  for sandbox in $(coredns_sandboxes); do
-    file=$data_dir/containerd/io.containerd.grpc.v1.cri/sandboxes/$sandbox/resolv.conf
-    if [ ! -f "$file" ] || [ "$(servers_in "$file")" = "$servers" ] || has_own_servers "$file"; then
-      continue
+  echo "Giving CoreDNS the new name servers of this machine"
+  write_servers "$1" "$wanted" || return
+  reload_coredns
+}
+
+follow_name_servers() {
+  remember_servers
+  coredns_bundles | while IFS= read -r config; do
+    file=$data_dir/containerd/io.containerd.grpc.v1.cri/sandboxes/$(sandbox_of "$config")/resolv.conf
+    if [ -f "$file" ]; then
+      update_pod "$file" "$(cat "${config%/*}/init.pid" 2>/dev/null)"
     fi
-    echo "Giving CoreDNS the new name servers of this machine"
-    write_servers "$file" "$servers" || continue
-    reload_coredns
   done
 }

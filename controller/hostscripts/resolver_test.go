@@ -18,7 +18,24 @@ func resolverOf(sandbox string) string {
 	return "var/lib/k0s/containerd/io.containerd.grpc.v1.cri/sandboxes/" + sandbox + "/resolv.conf"
 }
 
-// runPod adds a container whose process is named coredns, as containerd describes it.
+// setFamilies shows in /proc that a pod has the IP families "4", "6" or "46".
+func (h host) setFamilies(t *testing.T, process *exec.Cmd, families string) {
+	t.Helper()
+	routes := "Iface\tDestination\tGateway\n"
+	addresses := "00000000000000000000000000000001 01 80 10 80       lo\n" +
+		"fe800000000000000000000000000002 02 40 20 80     eth0\n"
+	if strings.Contains(families, "4") {
+		routes += "eth0\t00000000\t0100F40A\n"
+	}
+	if strings.Contains(families, "6") {
+		addresses += "fd000000000000000000000000000002 02 40 00 80     eth0\n"
+	}
+	h.write(t, fmt.Sprintf("proc/%d/net/route", process.Process.Pid), routes)
+	h.write(t, fmt.Sprintf("proc/%d/net/if_inet6", process.Process.Pid), addresses)
+}
+
+// runPod adds a container whose process is named coredns, as containerd describes it. It has both
+// IP families.
 func (h host) runPod(t *testing.T, sandbox, namespace, name, resolver string) *exec.Cmd {
 	t.Helper()
 	process, bundle := sleeper(t), "run/k0s/containerd/io.containerd.runtime.v2.task/k8s.io/c"+sandbox
@@ -28,6 +45,7 @@ func (h host) runPod(t *testing.T, sandbox, namespace, name, resolver string) *e
 	h.write(t, bundle+"/init.pid", strconv.Itoa(process.Process.Pid))
 	h.write(t, fmt.Sprintf("proc/%d/comm", process.Process.Pid), "coredns\n")
 	h.write(t, resolverOf(sandbox), resolver)
+	h.setFamilies(t, process, "46")
 	return process
 }
 
@@ -91,5 +109,51 @@ func TestResolver_LeavesCoreDNSAlone(t *testing.T) {
 			require.Equal(t, test.ofPod, h.read(t, resolverOf("a0")))
 			require.False(t, wasReloaded(t, coreDNS))
 		})
+	}
+}
+
+// resolverWith returns a resolv.conf with name servers that are separated by spaces.
+func resolverWith(servers string) string {
+	return "nameserver " + strings.ReplaceAll(servers, " ", "\nnameserver ") + "\n"
+}
+
+func TestResolver_GivesCoreDNSOnlyServersOfItsIPFamilies(t *testing.T) {
+	t.Parallel()
+	const office, threeIPv6 = "192.0.2.53 fd00::53", "fd00::1 fd00::2 fd00::3"
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newWorkstation(t, path)
+		h.write(t, "etc/resolv.conf", resolverWith(office))
+		h.lend(t, Join{})
+		h.protect(t, "once")
+		for name, test := range map[string]struct{ families, ofHost, want string }{
+			"IPv4 pod, no change":        {"4", office, office},
+			"IPv4 pod, only IPv6":        {"4", "127.0.2.2 fd00::1", office},
+			"IPv4 pod, IPv6 comes first": {"4", threeIPv6 + " 198.51.100.1", "198.51.100.1"},
+			"IPv6 pod, only IPv4":        {"6", "198.51.100.1", office},
+			"IPv6 pod, both":             {"6", "198.51.100.1 fd00::1", "fd00::1"},
+			"dual-stack pod, only IPv4":  {"46", "198.51.100.1", "198.51.100.1"},
+			"dual-stack pod, four":       {"46", threeIPv6 + " 198.51.100.1", threeIPv6},
+			"pod without a network":      {"", "198.51.100.1 fd00::1", office},
+		} {
+			coreDNS := h.runPod(t, "a0", "kube-system", "coredns-1", resolverWith(office))
+			h.setFamilies(t, coreDNS, test.families)
+			h.write(t, "etc/resolv.conf", resolverWith(test.ofHost))
+			h.protectFor(t, 1)
+			require.Equal(t, resolverWith(test.want), h.read(t, resolverOf("a0")), name)
+			require.Equal(t, test.want != office, wasReloaded(t, coreDNS), name)
+		}
+	})
+}
+
+// A hard link stands in for the pod's bind mount, because both keep the inode.
+func TestResolver_FollowsEachChangeInTheFileThatIsMounted(t *testing.T) {
+	t.Parallel()
+	h := newHostInOffice(t, os.Getenv("PATH"))
+	h.runPod(t, "a0", "kube-system", "coredns-1", officeResolver)
+	require.NoError(t, os.Link(h.root+"/"+resolverOf("a0"), h.root+"/in-pod"))
+	for _, server := range []string{"198.51.100.1", "203.0.113.1"} {
+		h.write(t, "etc/resolv.conf", resolverWith(server))
+		h.protectFor(t, 1)
+		require.Equal(t, "search office.test\n"+resolverWith(server), h.read(t, "in-pod"))
 	}
 }
