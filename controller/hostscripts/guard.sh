@@ -74,6 +74,23 @@ has_vanished() {
   awk -v limit=$SILENCE_LIMIT '$1 > 0 && $1 <= 60 { sum += $1 } END { exit sum < limit }' "$record/silence"
 }
 
+# is_stub DIRECTORY reports whether a directory is the empty one that a Btrfs snapshot has in place of
+# a subvolume. That has the inode number 2. The stat of BusyBox knows Btrfs only by its magic number.
+is_stub() { [ "$(stat -f -c %t "$1/")" = 9123683e ] && [ "$(stat -c %i "$1/")" = 2 ]; } 2>/dev/null
+
+# is_rolled_back reports whether the host has booted a snapshot from a loan. That has the units and the
+# record, but lacks the kubelet's credential, without which the guard cannot ask for the Node.
+is_rolled_back() {
+  while IFS= read -r path; do
+    if is_stub "$root$path"; then
+      return 0
+    fi
+  done <<LIST
+$(recorded nested)
+LIST
+  return 1
+}
+
 leave() {
   echo "Removing the cluster from this machine: $1"
   clean_up
@@ -122,6 +139,8 @@ decide() {
 watch() {
   if [ -e "$record/leaving" ]; then
     leave "its clean-up is not complete"
+  elif is_rolled_back; then
+    leave "it was rolled back to a snapshot without the data of k0s"
   fi
   start_listening
   last='' waited=0 unheard=0 k0s_pid='' network=$(recorded network)
@@ -144,13 +163,14 @@ watch() {
 }
 
 # before_k0s fails if the Node was deleted while k0s did not run, because the kubelet would register
-# it again. At the first start, it also fails if the owner has objected since the join began.
+# it again, and after a rollback. At the first start, it also fails if the owner has objected since the
+# join began.
 before_k0s() {
   node=unknown
   if [ -s "$record/node" ]; then
     observe
   fi
-  if [ "$node" = missing ] || [ "$node" = replaced ]; then
+  if [ "$node" = missing ] || [ "$node" = replaced ] || is_rolled_back; then
     touch "$record/leaving"
     return 1
   fi

@@ -56,6 +56,16 @@ create_subvolumes() {
   done
 } >/dev/null 2>&1
 
+# note_nested_subvolumes records the directories of k0s that a snapshot leaves out; see is_rolled_back.
+# A subvolume has the inode number 256. One that is mounted there may just be late after a boot.
+note_nested_subvolumes() {
+  k0s_directories | while IFS= read -r path; do
+    if [ "$(stat -c %i "$root$path" 2>/dev/null)" = 256 ] && [ -z "$(mounts_at "$root$path")" ]; then
+      printf 'nested %s\n' "$path"
+    fi
+  done >>"$record/data"
+}
+
 install_units() {
   : >"$here/cgroup-flags"
   if [ ! -d "$root/run/systemd/system" ]; then
@@ -114,14 +124,15 @@ prepare_host() {
     rm -rf "$record"
     refuse "$WRITE_FAILED" "$record cannot be written"
   fi
+  eviction_flags >"$here/eviction-flags" # first, because the df of BusyBox fails on a subvolume
   create_subvolumes
+  note_nested_subvolumes
   prepare_firewall || undo "$NO_NFTABLES" "spec.hostIsolation Full needs the program nft, and nftables of Linux 5.5 or later; install them, or lower spec.hostIsolation to Files"
   install_units || undo "$WRITE_FAILED" "the systemd units cannot be installed in $units"
   place_files || undo "$WRITE_FAILED" "$file cannot be written, or the earlier one cannot be kept as $(aside "$file")"
   if [ "$isolation" = Full ]; then # one of the files can be /etc/hosts
     api_addresses | sed 's/^/api /' >>"$record/data"
   fi
-  eviction_flags >"$here/eviction-flags"
   if ! has_own_network; then
     report_firewalls
   fi
