@@ -10,8 +10,9 @@ KERNEL_SETTINGS='vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel
 # protect.sh turns off MPTCP.
 NETWORK_SETTINGS='net/ipv4/conf/all/route_localnet=1 net/netfilter/nf_conntrack_tcp_timeout_established=86400
   net/netfilter/nf_conntrack_tcp_timeout_close_wait=3600 net/mptcp/enabled=0'
-ROUTER_SETTINGS='net/ipv4/conf/all/forwarding=1 net/ipv4/conf/default/forwarding=1 net/ipv4/conf/all/accept_redirects=1
-  net/ipv6/conf/all/forwarding=1 net/ipv6/conf/default/forwarding=1'
+IPV6_ROUTER_SETTINGS='net/ipv6/conf/all/forwarding=1 net/ipv6/conf/default/forwarding=1'
+ROUTER_SETTINGS="net/ipv4/conf/all/forwarding=1 net/ipv4/conf/default/forwarding=1 net/ipv4/conf/all/accept_redirects=1
+  $IPV6_ROUTER_SETTINGS"
 BRIDGE_SETTINGS='net/bridge/bridge-nf-call-iptables=1 net/bridge/bridge-nf-call-ip6tables=1'
 
 # has_own_network reports whether k0s has a network namespace, and so changes no network of the host.
@@ -256,9 +257,9 @@ remove_routes() {
   done
 }
 
-# shellcheck disable=SC2086 # a list of settings
+# restore_forwarding SETTING... also restores the settings of each interface that depend on these.
 restore_forwarding() {
-  restore_settings $ROUTER_SETTINGS
+  restore_settings "$@"
   # The setting for all interfaces has overwritten that of each.
   grep -v /all/ "$record/forwarding" | while IFS= read -r file; do
     replace_setting "$file" 0 1
@@ -277,10 +278,11 @@ docker_settings() {
   done
 } 2>/dev/null
 
-# docker_may_drop reports whether the owner lets Docker set the policy of the chain FORWARD.
+# docker_may_drop PROGRAM reports whether the owner lets Docker set the policy of the chain FORWARD.
+# Docker has an option with the name of each program, iptables and ip6tables.
 docker_may_drop() {
-  in_file='"ip-forward-no-drop" *: *true|"(iptables|ip-forward)" *: *false'
-  as_flag='--ip-forward-no-drop( |=true|$)|--(iptables|ip-forward)=false'
+  in_file="\"ip-forward-no-drop\" *: *true|\"($1|ip-forward)\" *: *false"
+  as_flag="--ip-forward-no-drop( |=true|\$)|--($1|ip-forward)=false"
   ! docker_settings | tr '\n\t\r' '   ' | grep -qE -e "$in_file" -e "$as_flag"
 }
 
@@ -290,12 +292,43 @@ drop_for_docker() {
   if ! was_off "net/$1/conf/all/forwarding" || ! system "$2" --wait -S DOCKER >/dev/null 2>&1; then
     return 0
   fi
-  if docker_may_drop; then
-    system "$2" --wait -P FORWARD DROP
+  if ! docker_may_drop "$2" || system "$2" --wait -S FORWARD | grep -qx -e '-P FORWARD DROP'; then
+    return 0
   fi
+  system "$2" --wait -P FORWARD DROP || return
+  system logger -t 5spot-guard "The FORWARD policy of $2 is now DROP, as Docker would have set it without the loan. If that cuts off a VM, run: sudo $2 -P FORWARD ACCEPT"
+}
+
+# docker_has_ipv6_network reports whether Docker has an IPv6 rule for an interface. Its chains exist
+# without such a network, too, and the rules in DOCKER-USER are the owner's.
+docker_has_ipv6_network() {
+  system ip6tables --wait -S 2>/dev/null | grep -v '^-A DOCKER-USER ' | grep -q '^-A DOCKER.* -[io] '
 }
 
 has_new_docker_bridge() { [ -d "$root/sys/class/net/docker0" ] && is_new links docker0; }
+
+# has_new_ipv6_bridge reports whether a new bridge has a global IPv6 address (scope 00).
+has_new_ipv6_bridge() {
+  while read -r _ _ _ scope _ link; do
+    if [ "$scope" = 00 ] && [ -d "$root/sys/class/net/$link/bridge" ] && is_new links "$link"; then
+      return 0
+    fi
+  done <"$root/proc/net/if_inet6"
+  return 1
+} 2>/dev/null
+
+# restore_for_docker leaves forwarding as Docker would have set it without the loan. From version 28,
+# Docker turns on IPv6 forwarding, and sets its policy, only for an IPv6 network. Earlier versions set
+# that policy themselves, even if forwarding is on.
+# shellcheck disable=SC2086 # a list of settings
+restore_for_docker() {
+  drop_for_docker ipv4 iptables
+  if docker_has_ipv6_network; then
+    drop_for_docker ipv6 ip6tables
+  elif ! has_new_ipv6_bridge; then
+    restore_forwarding $IPV6_ROUTER_SETTINGS
+  fi
+}
 
 # unload_bridge_filter uses rmmod, because modprobe -r would also unload the module bridge, which
 # deletes the bridges of the owner.
@@ -323,9 +356,8 @@ restore_network() {
   remove_links
   unload_bridge_filter
   if ! $new_bridge; then
-    restore_forwarding
+    restore_forwarding $ROUTER_SETTINGS
   elif has_new_docker_bridge; then
-    drop_for_docker ipv4 iptables
-    drop_for_docker ipv6 ip6tables
+    restore_for_docker
   fi
 }
