@@ -47,7 +47,10 @@ needs_dedicated_ip() {
 }
 
 # choose_network sets k0s_pid to a process in whose network the next request is made. It is empty for
-# the network of the host, and while k0s does not run.
+# the network of the host, and while k0s does not run. For example, the office firewall may let only the
+# dedicated IP reach the API server. From the host's address alone, the guard would then miss a deleted
+# Node, and end a healthy loan after 12 hours of silence. The host's address comes first, because it
+# also works when k0s is stopped or the DHCP lease is lost.
 choose_network() {
   if [ "$network" = own ] && needs_dedicated_ip; then
     k0s_pid=$(system systemctl show --value -p MainPID k0sworker | grep -vx 0)
