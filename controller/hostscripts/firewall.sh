@@ -8,6 +8,13 @@
 # without_spelling removes from a listing of nft what iptables changes without an effect on packets:
 # comments, counters, and synonyms, which also differ between its versions. It moves the protocol to
 # the front, and first marks a rate limit for which that would matter.
+#
+# Without this, a rule that survives the restore would look changed, and the host would refuse. For
+# example, these two become the same line:
+#   iif "lo" ip protocol tcp tcp dport 22 accept comment "ssh"
+#   iifname "lo" tcp dport 22 counter accept
+# But "limit rate 3/minute tcp dport 22" has to differ from "meta l4proto tcp limit rate 3/minute tcp
+# dport 22", because the first limit also counts the packets of other protocols.
 without_spelling() {
   sed -E 's/[[:space:]]+/ /g; s/$/ /
     s/ comment "[^"]*" $/ /; s/ xt match "?comment"? / /g
@@ -30,6 +37,9 @@ without_spelling() {
 # iptables merges the ports and flags of a rule into one match. So a second match on the same port
 # stays in the listing, as do matches on both sides of a rate limit or after a log. So do an empty range
 # and an empty mask of flags, which never match until iptables drops them.
+#
+# For example, "tcp dport 22 accept" becomes "accept", and "tcp dport > 1023 tcp dport != 8080 accept"
+# becomes "tcp dport != 8080 accept". A line of sed that ends in "b" keeps the remaining matches.
 without_safe_matches() {
   ports='([!<]= |> )?[0-9]+(-[0-9]+)?' hex='0x[0-9a-f]+' flag='(fin|syn|rst|psh|ack|urg)'
   mask="[(]?$flag((,| ?[|] ?)$flag)*[)]?"
@@ -136,6 +146,11 @@ list_filter() {
 # misreads, and that only the bytecode shows. nft omits "ip6 nexthdr" before a port, which becomes a hop
 # limit. nft 0.9.8 stores a mark with a prefix length without a mask, which becomes the mark 0. The
 # bytecode precedes the listing, and can include other tables.
+#
+# The bytecode of each rule begins with a line such as "ip6 filter INPUT 4", where 4 is its handle.
+# "ip6 nexthdr" loads byte 6 of the header: [ payload load 1b @ network header + 6 => reg 1 ].
+# A mark lacks its mask if [ cmp ... ] directly follows [ meta load mark => reg 1 ]. That is only wrong
+# if the listing has a prefix length for the same handle: "meta mark 0x00000100/24 accept # handle 4".
 has_misread_match() {
   bytecode=$(system nft --debug=netlink --handle list table "$1" filter) || return 0
   ! printf '%s\n' "$bytecode" | awk -v family="$1" '
