@@ -106,6 +106,11 @@ type Join struct {
 	KubeletPort string
 	// PortInProfile means that a worker profile may replace KubeletPort.
 	PortInProfile bool
+	// NodeIPs are the addresses in the kubelet's --node-ip, or UnknownNodeIP. Without them, the kubelet
+	// chooses an address. The host examines the rules of ufw for the interface that has it.
+	NodeIPs []string
+	// SystemHostname means that the Node has the name of the host, and not that of the Machine.
+	SystemHostname bool
 	// OwnDiskThresholds means that a flag or a worker profile may replace the kubelet's thresholds for
 	// free disk space. Otherwise the host refuses to join if it is below them.
 	OwnDiskThresholds bool
@@ -168,7 +173,9 @@ func data(join Join, config reclaim.Config) string {
 	write("skip-check", join.SkippedChecks...)
 	write("bgp-port", join.PodNetwork.BGPPort)
 	write("metrics-port", join.PodNetwork.MetricsPort)
+	write("gobgp-port", join.PodNetwork.GoBGPPort)
 	write("pod-cidr", join.PodNetwork.CIDR)
+	write("node-ip", join.NodeIPs...)
 	write("port", join.KubeletPort)
 	if !join.PortInProfile {
 		write("free-port", join.KubeletPort)
@@ -195,6 +202,7 @@ func switches(join Join) (lines string) {
 		}
 	}
 	add(join.OwnDiskThresholds, "disk-thresholds own")
+	add(join.SystemHostname, "node-name hostname")
 	add(join.ExternalRuntime, "runtime external")
 	add(join.LendWhileLocked, "desk lend-while-locked")
 	add(join.ControllerCleansUp, "clean-up controller")

@@ -26,3 +26,25 @@ func TestJoin_RefusesWhileAProgramUsesTheMetricsPort(t *testing.T) {
 		require.Equal(t, status != 0, strings.Contains(output, "metricsPort to 0"), output)
 	}
 }
+
+func TestJoin_RefusesWhileAProgramTakesThePortOfGoBGP(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		port, table, address string
+		status               int
+	}{
+		"0.0.0.0":          {"50051", "tcp", "00000000", StatusPortInUse},
+		"127.0.0.1":        {"50051", "tcp", "0100007F", StatusPortInUse},
+		"::":               {"50051", "tcp6", "00000000000000000000000000000000", StatusPortInUse},
+		"::ffff:127.0.0.1": {"50051", "tcp6", "0000000000000000FFFF00000100007F", StatusPortInUse},
+		"::1":              {"50051", "tcp6", "00000000000000000000000001000000", 0},
+		"172.17.0.1":       {"50051", "tcp", "010011AC", 0},
+		"newer k0s":        {"", "tcp", "00000000", 0},
+	} {
+		h := newHost(t, os.Getenv("PATH"))
+		h.write(t, "proc/net/"+test.table, "0: "+test.address+":C383 00000000:0000 0A 0\n")
+		status, output := h.joinAs(t, Join{PodNetwork: PodNetwork{GoBGPPort: test.port}})
+		require.Equal(t, test.status, status, "%s: %s", name, output)
+		require.Equal(t, status != 0, strings.Contains(output, "uses port 50051"), output)
+	}
+}

@@ -44,6 +44,10 @@ const (
 	CheckUfw = "ufw"
 )
 
+// UnknownNodeIP stands for an address of the Node that the host cannot predict. No interface has it,
+// so a rule of ufw for any interface lets the host join.
+const UnknownNodeIP = "unknown"
+
 // PodNetwork is what the network of a cluster needs from a host that shares its address with the Node.
 // A field is empty unless its value is certain.
 type PodNetwork struct {
@@ -52,6 +56,9 @@ type PodNetwork struct {
 	BGPPort string
 	// MetricsPort is a port without which kube-router exits. The host refuses to join if it is in use.
 	MetricsPort string
+	// GoBGPPort is a port of 127.0.0.1 without which kube-router exits. The host refuses to join if it
+	// is in use there.
+	GoBGPPort string
 	// CIDR is the IPv4 range of all pods. A source of firewalld that covers it admits them.
 	CIDR string
 }

@@ -83,6 +83,44 @@ func TestUfw_BlocksUnlessARuleMayAdmitThePort(t *testing.T) {
 	})
 }
 
+func TestUfw_FollowsTheOrderOfTheRules(t *testing.T) {
+	t.Parallel()
+	const user, open = "-A ufw-user-input ", ":INPUT ACCEPT [0:0]\n"
+	const port, allow = "-p tcp -m tcp --dport 179 ", user + "-s 192.0.2.0/24 -j ACCEPT\n"
+	const deny = user + port + "-j DROP\n"
+	onEachShell(t, func(t *testing.T, path string) {
+		h := newHost(t, path)
+		for blocks, tests := range map[bool]map[string]string{
+			true: {
+				"deny, then allow": deny + allow,
+				"default allow":    open + deny,
+				"reject":           open + user + port + "-j REJECT --reject-with tcp-reset",
+				"range":            open + user + "-p tcp -m multiport --dports 100:200 -j DROP",
+				"profile":          open + user + port + `-m comment --comment "\'dapp_BGP\'" -j DROP`,
+				"everything":       open + user + "-j DROP",
+				"logged":           user + port + "-j ufw-user-logging-input\n-A ufw-user-logging-input -j RETURN\n" + deny + allow,
+			},
+			false: {
+				"allow, then deny":  allow + deny,
+				"one source":        open + user + "-s 192.0.2.99/32 " + port + "-j DROP",
+				"one destination":   open + user + "-d 192.0.2.99/32 " + port + "-j DROP",
+				"one interface":     open + user + "-i eth1 " + port + "-j DROP",
+				"source port":       open + user + "-p tcp -m tcp --sport 179 -j DROP",
+				"unknown match":     open + user + port + "-m socket -j DROP",
+				"rate limit":        open + user + port + "-m recent --update --seconds 30 -j ufw-user-limit",
+				"return, then deny": open + user + "-s 192.0.2.0/24 -j RETURN\n" + deny,
+				"goto, then deny":   open + user + "-s 192.0.2.0/24 -g office\n" + deny,
+				"port not listed":   user + "-p tcp -j DROP\n" + allow,
+			},
+		} {
+			for name, rules := range tests {
+				ufw{ip: rules}.install(t, &h)
+				require.Equal(t, blocks, h.refusesPodNetwork(t, withBGP(CheckIPv6Filter)), name)
+			}
+		}
+	})
+}
+
 func TestUfw_CountsTheRulesOfTheClustersIPFamilies(t *testing.T) {
 	t.Parallel()
 	h := newHost(t, os.Getenv("PATH"))

@@ -89,14 +89,21 @@ func kubeRouterIn(daemonSets []appsv1.DaemonSet) (enabled families, found bool) 
 	return enabled, len(commands) > 0
 }
 
-// routerCommands returns the words of the command line of each container of kube-router.
-func routerCommands(daemonSets []appsv1.DaemonSet) (commands [][]string) {
+func routerContainers(daemonSets []appsv1.DaemonSet) (containers []corev1.Container) {
 	for _, daemonSet := range daemonSets {
 		for _, container := range daemonSet.Spec.Template.Spec.Containers {
 			if strings.Contains(container.Name+" "+container.Image, "kube-router") {
-				commands = append(commands, strings.Fields(strings.Join(slices.Concat(container.Command, container.Args), " ")))
+				containers = append(containers, container)
 			}
 		}
+	}
+	return containers
+}
+
+// routerCommands returns the words of the command line of each container of kube-router.
+func routerCommands(daemonSets []appsv1.DaemonSet) (commands [][]string) {
+	for _, container := range routerContainers(daemonSets) {
+		commands = append(commands, strings.Fields(strings.Join(slices.Concat(container.Command, container.Args), " ")))
 	}
 	return commands
 }

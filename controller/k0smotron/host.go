@@ -83,7 +83,7 @@ func addJoinCommand(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstru
 		before, after = "preStartCommands", "postStartCommands"
 	}
 	join.SkippedChecks = slices.Concat(checks.Skipped, firewallsNamedIn(spec[before], spec[after]))
-	join.PodNetwork = checks.PodNetwork
+	join.PodNetwork, join.NodeIPs = checks.PodNetwork, nodeIPs(spec, spec[before], spec[after])
 	join.Files, join.Secrets = stageFiles(spec)
 	addKubeletFlags(spec, join)
 	addNetworkLabels(sm, bootstrap)

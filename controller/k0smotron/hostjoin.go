@@ -44,6 +44,7 @@ func joinOf(sm *v1beta1.ScheduledMachine, bootstrap map[string]any) hostscripts.
 	join.ExternalRuntime, join.Directories = strings.Contains(arguments, "--cri-socket"), directoriesOf(arguments)
 	join.PortInProfile = strings.Contains(arguments, "--profile") && option(flags, "--port", `[0-9]+`) == ""
 	join.OwnDiskThresholds = strings.Contains(arguments, "--profile") || strings.Contains(flags, "--eviction-hard")
+	join.SystemHostname = bootstrap["useSystemHostname"] == true
 	standard := regexp.MustCompile(`-root-dir[= "']+/var/lib/kubelet/?(["'\s]|$)`)
 	join.StandardKubeletDirectory = standard.MatchString(arguments + flags)
 	join.ControllerCleansUp = GetsCleanUp(sm)

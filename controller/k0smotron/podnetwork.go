@@ -18,13 +18,16 @@ func PodNetworkOf(child Child, cluster *unstructured.Unstructured) hostscripts.P
 	return hostscripts.PodNetwork{
 		BGPPort:     commonPort(child.DaemonSets, bgpPort),
 		MetricsPort: MetricsPort(child.DaemonSets),
+		GoBGPPort:   goBGPPort(child.DaemonSets),
 		CIDR:        regexp.MustCompile(`(\d+\.){3}\d+/\d+`).FindString(podRanges(child, cluster)),
 	}
 }
 
 // DescribePodNetwork returns the value of PodNetworkAnnotation, which is "" if nothing is known.
 func DescribePodNetwork(network hostscripts.PodNetwork) string {
-	words := []string{"bgp-port=" + network.BGPPort, "metrics-port=" + network.MetricsPort, "pod-cidr=" + network.CIDR}
+	words := []string{
+		"bgp-port=" + network.BGPPort, "metrics-port=" + network.MetricsPort, "gobgp-port=" + network.GoBGPPort, "pod-cidr=" + network.CIDR,
+	}
 	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return strings.HasSuffix(word, "=") }), " ")
 }
 
@@ -64,6 +67,23 @@ func bgpPort(words []string) string {
 	return option("--bgp-port=179 "+strings.Join(words, " "), "--bgp-port", portPattern)
 }
 
+// goBGPPort returns the port of GoBGP's API, if kube-router is known to exit when it cannot listen
+// there. Versions 1.6 to 2.6 do, and k0s has them up to 1.34. Later versions run without that API.
+func goBGPPort(daemonSets []appsv1.DaemonSet) string {
+	exits := regexp.MustCompile(`kube-router:v(1\.6|2\.[0-6])\.\d`)
+	for _, container := range routerContainers(daemonSets) {
+		if !exits.MatchString(container.Image) {
+			return ""
+		}
+	}
+	return commonPort(daemonSets, func(words []string) string {
+		if !mayBeOn(words, "--run-router", true) {
+			return ""
+		}
+		return option("--gobgp-admin-port=50051 "+strings.Join(words, " "), "--gobgp-admin-port", portPattern)
+	})
+}
+
 // portPattern excludes 0, which turns a port off, and a value from a variable.
 const portPattern = `[1-9][0-9]*`
 
@@ -80,6 +100,22 @@ func podRanges(child Child, cluster *unstructured.Unstructured) string {
 	}
 	blocks, _, _ := unstructured.NestedStringSlice(cluster.Object, "spec", "clusterNetwork", "pods", "cidrBlocks")
 	return strings.Join(blocks, ",")
+}
+
+// nodeIPs returns hostscripts.Join.NodeIPs for the spec of a K0sWorkerConfig and the user's commands.
+// The commands run after the checks, so a VPN that they start may still give the Node its address.
+func nodeIPs(bootstrap map[string]any, commands ...any) []string {
+	others, flags := splitArguments(bootstrap)
+	if addresses := option(flags, "--node-ip", `[0-9a-f.:,]+`); addresses != "" {
+		return strings.Split(addresses, ",")
+	}
+	// The last alternative is an argument that the shell computes.
+	mayChooseAddress := regexp.MustCompile("--node-ip|--hostname-override|cloud-provider| [$`]")
+	mayStartVPN := regexp.MustCompile(`(?i)vpn|tailscale|wireguard|\bwg\b|zerotier|netbird|nmcli`)
+	if mayChooseAddress.MatchString(flags+" "+fmt.Sprintln(others...)) || mayStartVPN.MatchString(fmt.Sprintln(commands...)) {
+		return []string{hostscripts.UnknownNodeIP}
+	}
+	return nil
 }
 
 // firewallsNamedIn returns the checks of those firewalls that the user's commands may open or stop. The

@@ -2,6 +2,7 @@ package k0smotron
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,6 +40,33 @@ func TestPodNetworkOf_HasOnlyPortsThatAreCertain(t *testing.T) {
 	}
 }
 
+func TestPodNetworkOf_HasThePortOfGoBGPOnlyIfKubeRouterExitsWithoutIt(t *testing.T) {
+	const of134, of135 = "quay.io/k0sproject/kube-router:v2.6.3-iptables1.8.11-0", "quay.io/k0sproject/kube-router:v2.7.1-iptables1.8.11-0"
+	for name, test := range map[string]struct {
+		images          []string
+		arguments, want string
+	}{
+		"k0s 1.34":        {[]string{of134}, "", "50051"},
+		"mirror":          {[]string{"mirror.example.org:5000/kube-router:v2.1.0-iptables1.8.9-0@sha256:0a"}, "", "50051"},
+		"another port":    {[]string{of134}, "--gobgp-admin-port=50151", "50151"},
+		"turned off":      {[]string{of134}, "--gobgp-admin-port=0", ""},
+		"beside a plugin": {[]string{of134}, "--run-router=false", ""},
+		"k0s 1.35":        {[]string{of135}, "", ""},
+		"k0s 1.36":        {[]string{"quay.io/k0sproject/kube-router:v2.10.0-iptables1.8.13-k0s.0"}, "", ""},
+		"no version":      {[]string{"kube-router:latest"}, "", ""},
+		"two versions":    {[]string{of134, of135}, "", ""},
+		"no kube-router":  {nil, "", ""},
+	} {
+		child := Child{DaemonSets: make([]appsv1.DaemonSet, len(test.images))}
+		for i, image := range test.images {
+			child.DaemonSets[i].Spec.Template.Spec.Containers = []corev1.Container{{Image: image, Args: strings.Fields(test.arguments)}}
+		}
+		network := PodNetworkOf(child, nil)
+		require.Equal(t, test.want, network.GoBGPPort, name)
+		require.Equal(t, test.want != "", strings.Contains(DescribePodNetwork(network), "gobgp-port="+test.want), name)
+	}
+}
+
 func TestPodNetworkOf_PrefersThePodCIDROfKubeProxy(t *testing.T) {
 	cluster := &unstructured.Unstructured{Object: map[string]any{}}
 	require.NoError(t, unstructured.SetNestedStringSlice(cluster.Object, []string{"10.1.0.0/16"}, "spec", "clusterNetwork", "pods", "cidrBlocks"))
@@ -63,14 +91,45 @@ func TestExtendBootstrap_SkipsTheCheckOfAFirewallThatTheUsersCommandsName(t *tes
 		{"v1beta1", "preStartCommands", "ufw allow 179", "ufw"},
 		{"v1beta2", "preK0sCommands", "echo gufw firewall", ""},
 	} {
-		sm := &v1beta1.ScheduledMachine{}
-		spec := map[string]any{test.field: []any{"true", test.command}}
-		sm.Spec.BootstrapSpec = v1beta1.ObjectTemplate{APIVersion: "bootstrap.cluster.x-k8s.io/" + test.version, Kind: "K0sWorkerConfig"}
-		sm.Spec.InfrastructureSpec = v1beta1.ObjectTemplate{APIVersion: "infrastructure.cluster.x-k8s.io/" + test.version, Kind: "RemoteMachine"}
-		sm.Spec.BootstrapSpec.Spec.Raw, sm.Spec.InfrastructureSpec.Spec.Raw = []byte("{}"), []byte("{}")
-		ExtendBootstrap(sm, &unstructured.Unstructured{Object: map[string]any{"apiVersion": sm.Spec.BootstrapSpec.APIVersion, "spec": spec}})
+		files := uploadsFor(test.version, map[string]any{test.field: []any{"true", test.command}})
 		for _, check := range []string{"firewalld", "ufw"} {
-			require.Equal(t, check == test.skipped, strings.Contains(fmt.Sprint(spec["files"]), "\nskip-check "+check+"\n"), "%v: %s", test, check)
+			require.Equal(t, check == test.skipped, strings.Contains(files, "\nskip-check "+check+"\n"), "%v: %s", test, check)
 		}
 	}
+}
+
+func TestExtendBootstrap_TellsTheHostHowTheNodeGetsItsAddress(t *testing.T) {
+	const unknown = "node-ip unknown\n"
+	kubelet := func(flags string) map[string]any {
+		return map[string]any{"args": []any{`--kubelet-extra-args="` + flags + `"`}}
+	}
+	for name, test := range map[string]struct {
+		spec map[string]any
+		want string
+	}{
+		"defaults":         {map[string]any{}, ""},
+		"other flags":      {kubelet("--v=2 --max-pods=$(nproc)"), ""},
+		"other commands":   {map[string]any{"preK0sCommands": []any{"wget https://example.org"}}, ""},
+		"host's name":      {map[string]any{"useSystemHostname": true}, "node-name hostname\n"},
+		"address":          {kubelet("--node-ip=192.0.2.21"), "node-ip 192.0.2.21\n"},
+		"both families":    {kubelet("--node-ip 192.0.2.21,2001:db8::21"), "node-ip 192.0.2.21\nnode-ip 2001:db8::21\n"},
+		"computed address": {kubelet("--node-ip=$(tailscale ip -4)"), unknown},
+		"computed flags":   {kubelet("$(cat /etc/flags)"), unknown},
+		"another name":     {kubelet("--hostname-override=desk"), unknown},
+		"cloud provider":   {map[string]any{"args": []any{"--enable-cloud-provider"}}, unknown},
+		"starts a VPN":     {map[string]any{"preK0sCommands": []any{"wg-quick up office"}}, unknown},
+	} {
+		lines := regexp.MustCompile(`(?m)^node-(ip|name) .*\n`).FindAllString(uploadsFor("v1beta2", test.spec), -1)
+		require.Equal(t, test.want, strings.Join(lines, ""), name)
+	}
+}
+
+// uploadsFor returns the files that a host gets for the spec of a K0sWorkerConfig, as one text.
+func uploadsFor(version string, spec map[string]any) string {
+	sm := &v1beta1.ScheduledMachine{}
+	sm.Spec.BootstrapSpec = v1beta1.ObjectTemplate{APIVersion: "bootstrap.cluster.x-k8s.io/" + version, Kind: "K0sWorkerConfig"}
+	sm.Spec.InfrastructureSpec = v1beta1.ObjectTemplate{APIVersion: "infrastructure.cluster.x-k8s.io/" + version, Kind: "RemoteMachine"}
+	sm.Spec.BootstrapSpec.Spec.Raw, sm.Spec.InfrastructureSpec.Spec.Raw = []byte("{}"), []byte("{}")
+	ExtendBootstrap(sm, &unstructured.Unstructured{Object: map[string]any{"apiVersion": sm.Spec.BootstrapSpec.APIVersion, "spec": spec}})
+	return fmt.Sprint(spec["files"])
 }

@@ -58,7 +58,8 @@ func refusals() map[JoinRefusalReason]refusal {
 			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "Either ufw or firewalld would block connections to the host's pods, " +
 			"or kube-router would change nftables rules that iptables cannot save and restore. " +
-			"For ufw, run `sudo ufw allow 179,10250/tcp` on the host. For firewalld, see docs/start/workstation.md#firewalld-and-ufw. " +
+			"For ufw, delete any rule that denies port 179, and run `sudo ufw allow 179,10250/tcp` on the host. " +
+			"For firewalld, see docs/start/workstation.md#firewalld-and-ufw. " +
 			"Move nftables rules to another table. In each case, you can set spec.hostNetworking to Dedicated instead" + seeJournal},
 		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router would change its firewall, " +
 			"because a program is missing, fails or is too old (iptables before 1.8.9). " +
@@ -66,9 +67,10 @@ func refusals() map[JoinRefusalReason]refusal {
 		FirewallUnlisted: {hostscripts.StatusFirewallUnlisted, "During a loan, the host's iptables would list the owner's rules without their ports, " +
 			"and saving them would open all ports. Upgrade iptables on the host, or set spec.hostNetworking to Dedicated. " +
 			"If the rules are never saved, annotate the ScheduledMachine with " + v1beta1.FirewallSavedAnnotation + "=never instead" + seeJournal},
-		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port, or kube-router's metrics port (8080 by default). " +
-			"For the kubelet, set --port in --kubelet-extra-args in spec.bootstrapSpec. For kube-router, " +
-			"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. Or ask the host's owner to free the port" + seeJournal},
+		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port, or a port of kube-router. " +
+			"For the kubelet, set --port in --kubelet-extra-args in spec.bootstrapSpec. For port 8080, " +
+			"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. For port 50051, upgrade the cluster to k0s 1.35 or later. " +
+			"Or ask the host's owner to free the port" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
 			"Check the address in spec.infrastructureSpec. If it is right, ask the host's owner, " +
 			"because that k0s may be in use, and a reset deletes all its data. See docs/on-call.md#another-k0s-on-the-host"},

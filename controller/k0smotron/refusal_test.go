@@ -39,7 +39,7 @@ func TestFailedPast_FollowsTheOrderOfTheChecks(t *testing.T) {
 func TestMessage_NamesEachCauseOfASharedStatus(t *testing.T) {
 	for reason, remedies := range map[JoinRefusalReason][]string{
 		FirewallAtRisk:   {"sudo ufw allow 179,10250/tcp", "docs/start/workstation.md#firewalld-and-ufw", "another table"},
-		PortInUse:        {"--port", "metricsPort to 0"},
+		PortInUse:        {"--port", "metricsPort to 0", "50051"},
 		FirewallUnlisted: {"Upgrade iptables", "5spot.finos.org/firewall-saved=never"},
 		WriteFailed:      {"/etc", "spec.bootstrapSpec.spec.files", ".NAME.5spot"},
 	} {
