@@ -75,6 +75,12 @@ gets_own_network() {
   drop_ins_of_k0s | grep -q '^NetworkNamespacePath=/' && [ "$(systemd_version)" -ge 242 ]
 }
 
+# is_taken_on_loopback PORT reports whether a program listens at 127.0.0.1 or at all addresses. The
+# table of IPv6 can have 127.0.0.1 as ::ffff:127.0.0.1.
+is_taken_on_loopback() {
+  grep -qsE " (0+|(0+FFFF0000)?0100007F):$(printf %04X "$1") 0+:0000 0A " "$root/proc/net/tcp" "$root/proc/net/tcp6"
+}
+
 # check_network refuses if the cluster cannot share the network of the host.
 check_network() {
   port=$(values free-port)
@@ -84,6 +90,10 @@ check_network() {
   port=$(values metrics-port)
   if [ -n "$port" ] && is_listening "$port"; then
     refuse "$PORT_IN_USE" "a program uses port $port, without which kube-router does not start; set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig, or ask the owner to free the port (sudo ss -ltnp sport = :$port names the program)"
+  fi
+  port=$(values gobgp-port)
+  if [ -n "$port" ] && is_taken_on_loopback "$port"; then
+    refuse "$PORT_IN_USE" "a program uses port $port, without which the kube-router of k0s 1.34 or earlier does not start; change the cluster as in docs/start/workstation.md#ports-and-firewall, or ask the owner to free the port (sudo ss -ltnp sport = :$port names the program)"
   fi
   check_firewall
 }

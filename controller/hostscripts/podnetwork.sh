@@ -205,17 +205,7 @@ ufw_blocks() {
   done
 } 2>/dev/null </dev/null
 
-# is_taken_on_loopback PORT reports whether a program listens at 127.0.0.1 or at all addresses. The
-# table of IPv6 can have 127.0.0.1 as ::ffff:127.0.0.1.
-is_taken_on_loopback() {
-  grep -qsE " (0+|(0+FFFF0000)?0100007F):$(printf %04X "$1") 0+:0000 0A " "$root/proc/net/tcp" "$root/proc/net/tcp6"
-}
-
 check_pod_network() {
-  port=$(values gobgp-port)
-  if [ -n "$port" ] && is_taken_on_loopback "$port"; then
-    refuse "$PORT_IN_USE" "a program uses port $port, without which the kube-router of k0s 1.34 or earlier does not start; change the cluster as in docs/start/workstation.md#ports-and-firewall, or ask the owner to free the port (sudo ss -ltnp sport = :$port names the program)"
-  fi
   if ! skips firewalld && firewalld_blocks_pods; then
     refuse "$FIREWALL_AT_RISK" "firewalld would block connections to its pods; run the firewall-cmd commands in docs/start/workstation.md#firewalld-and-ufw, or set spec.hostNetworking to Dedicated"
   fi
