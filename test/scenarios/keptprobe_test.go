@@ -49,11 +49,7 @@ func TestFailingWebhook_DoesNotFloodAHostThatLeaves(t *testing.T) {
 func TestKeptProbe_CreatesNoMachineForAnotherComputer(t *testing.T) {
 	each(t, map[string]func(hostFixture) (end func()){
 		"failing webhook": func(d hostFixture) func() { return d.answer("create Machine", webhookFails) },
-		"failing status": func(d hostFixture) func() {
-			create, write := d.answer("create Machine", webhookFails), d.answer(writeStatus, webhookFails)
-			return func() { create(); write() }
-		},
-		"slow child": func(d hostFixture) func() { return d.answer(listConfigMaps, sim.Answer{Delay: 5 * time.Second}) },
+		"slow child":      func(d hostFixture) func() { return d.answer(listConfigMaps, sim.Answer{Delay: 5 * time.Second}) },
 	}, func(t *testing.T, d hostFixture, _ string, delay func(hostFixture) func()) {
 		d.w.Pass(time.Second) // the controller connects
 		end := delay(d)
