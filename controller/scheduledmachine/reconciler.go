@@ -74,7 +74,7 @@ type Reconciler struct {
 	protections protection.Cache
 	// departed has the UID of the last Machine that deleteDeadPods has handled, by the key of its ScheduledMachine.
 	departed sync.Map
-	// probes has the last probe of each ScheduledMachine whose status could not be written since, by its key.
+	// probes has the keptProbe of each ScheduledMachine that has one, by its key.
 	probes sync.Map
 }
 
