@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -52,7 +53,7 @@ func (o *lendOptions) unchangedIn(cmd *cobra.Command, m *lend.Machine) (found []
 	}
 	if d.Fields != nil {
 		found = append(found, unchanged{
-			fields: strings.Join(d.Fields, ", "), advice: "make the change in Git, or run:",
+			fields: strings.Join(d.Fields, ", "), advice: patchAdvice(d.RemovedPrograms),
 			verb: "patch", arguments: " --type=merge -p " + check.Quoted(d.Patch),
 		})
 	}
@@ -65,6 +66,20 @@ func (o *lendOptions) unchangedIn(cmd *cobra.Command, m *lend.Machine) (found []
 		found = append(found, unchanged{fields: "spec.clusterName", advice: "this field is immutable, so delete the ScheduledMachine and lend the host again"})
 	}
 	return found
+}
+
+// patchAdvice returns the text before a patch command. It names the programs that the patch removes,
+// because they may have been added for the machine's owner.
+func patchAdvice(removed []string) string {
+	const advice = "make the change in Git, or run:"
+	if len(removed) == 0 {
+		return advice
+	}
+	var quoted []string
+	for _, entry := range removed {
+		quoted = append(quoted, strconv.Quote(entry))
+	}
+	return "the change removes " + strings.Join(quoted, ", ") + " from killIfCommands, which the owner may rely on. If that is intended, " + advice
 }
 
 // applyToExisting applies the flags that are the same for all hosts to the copy of a stored machine.

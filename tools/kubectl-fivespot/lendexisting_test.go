@@ -58,6 +58,33 @@ func TestLend_NamesOnlyTheFieldsThatItsFlagsWouldChange(t *testing.T) {
 	require.Equal(t, sm.ResourceVersion, stored(t, api, "ws-1").ResourceVersion)
 }
 
+func TestLend_NamesTheProgramsThatItsCommandWouldRemove(t *testing.T) {
+	api := newAPI()
+	hosts := "--cluster-name=child --k0s-version=1.34.1 --ssh-key=" + keyFile(t) +
+		" --from=" + file(t, "name,address\nws-1,ws-1.test\nws-2,ws-2.test\nws-3,ws-3.test\n")
+	lendNotes(t, api, hosts+" --timezone=UTC --programs=comm:idea")
+	for name, added := range map[string][]string{"ws-1": {"comm:blender"}, "ws-2": {"comm:krita", "/opt/my cad/"}} {
+		sm := stored(t, api, name)
+		sm.Spec.KillIfCommands = append(sm.Spec.KillIfCommands, added...)
+		require.NoError(t, api.Update(t.Context(), sm))
+	}
+	const blender, krita = `"comm:blender"`, `"comm:krita", "/opt/my cad/"`
+	note := regexp.MustCompile(`(?m)^Warning: .*?(?:removes (.*) from killIfCommands.*)?\n  kubectl .* patch sm (.*) --field-manager`)
+	for flags, want := range map[string]map[string]string{
+		"--programs=comm:idea":              {"ws-1": blender, "ws-2": krita},
+		"--programs=comm:idea,comm:code":    {"ws-1": blender, "ws-2": krita, "ws-3": ""},
+		"--programs=comm:blender,comm:idea": {"ws-1 ws-3": "", "ws-2": krita},
+		"--programs=":                       {"ws-1": `"comm:idea", ` + blender, "ws-2": `"comm:idea", ` + krita, "ws-3": `"comm:idea"`},
+		"--timezone=Asia/Tokyo":             {"ws-1 ws-2 ws-3": ""},
+	} {
+		notes, removed := lendNotes(t, api, hosts+" "+flags), map[string]string{}
+		for _, match := range note.FindAllStringSubmatch(notes, -1) {
+			removed[match[2]] = match[1]
+		}
+		require.Equal(t, want, removed, "%s: %s", flags, notes)
+	}
+}
+
 func TestLend_ComparesFilesWithoutPrintingThem(t *testing.T) {
 	api := newAPI()
 	host := "ws-1 --address=ws-1.test --cluster-name=child --k0s-version=1.34.1 --programs=comm:idea --timezone=UTC --ssh-key=" + keyFile(t) + " "

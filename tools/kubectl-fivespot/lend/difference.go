@@ -20,6 +20,9 @@ type Difference struct {
 	Fields []string
 	// Patch is a JSON merge patch.
 	Patch string
+	// RemovedPrograms are the entries of spec.killIfCommands that Patch removes, because it replaces the
+	// whole list.
+	RemovedPrograms []string
 	// Cluster is true if spec.clusterName differs, which cannot be changed.
 	Cluster bool
 	// Files is true if the files of spec.bootstrapSpec differ. A merge patch would have to repeat all of
@@ -42,8 +45,9 @@ func (m *Machine) Difference(applyFlags func(Model) error) (Difference, error) {
 		return Difference{}, err
 	}
 	d := Difference{
-		Cluster: stored.take("clusterName") != wanted.take("clusterName"),
-		Files:   !reflect.DeepEqual(stored.take(fileList), wanted.take(fileList)),
+		RemovedPrograms: removedPrograms(stored, wanted),
+		Cluster:         stored.take("clusterName") != wanted.take("clusterName"),
+		Files:           !reflect.DeepEqual(stored.take(fileList), wanted.take(fileList)),
 	}
 	patch, err := client.MergeFrom(stored.Unstructured).Data(wanted.Unstructured)
 	if err != nil {
@@ -53,6 +57,13 @@ func (m *Machine) Difference(applyFlags func(Model) error) (Difference, error) {
 	err = json.Unmarshal(patch, &changes)
 	d.Patch, d.Fields = string(patch), leaves("", changes)
 	return d, err
+}
+
+// removedPrograms returns the entries of spec.killIfCommands that stored has and wanted lacks.
+func removedPrograms(stored, wanted Model) []string {
+	before, _, _ := unstructured.NestedStringSlice(stored.Object, inSpec("killIfCommands")...)
+	after, _, _ := unstructured.NestedStringSlice(wanted.Object, inSpec("killIfCommands")...)
+	return slices.DeleteFunc(before, func(entry string) bool { return slices.Contains(after, entry) })
 }
 
 // spellOutDefaults sets the absent fields for which a flag can name the default.
