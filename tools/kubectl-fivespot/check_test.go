@@ -26,6 +26,8 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 	}{
 		{"Cluster API and k0smotron", managersFail},
 		{"system pods", systemPodsFail},
+		{"kube-router is not ready", routerIsNotReady},
+		{"policies of another release", policiesHaveOtherRules},
 		{"port 8080", routerNeedsPort8080},
 		{"DNS", dnsFails},
 		{"firewall", podsEscapeTheFirewall},
@@ -82,7 +84,8 @@ func systemPodsFail(t *testing.T, i *installation) {
 	const nodeIs = `patch node %s --subresource=status -p {"status":{"conditions":[{"type":"Ready","status":"%s"}]}}`
 	kubectl(t, i.Child, fmt.Sprintf(nodeIs, "ws-1", "Unknown"), fmt.Sprintf(nodeIs, "ws-2", "False"))
 	put(t, i.ChildAdmin, router("ws-2", waiting("kube-router", "ImagePullBackOff")))
-	i.finds(t, `warning system-pods: kube-router fails .*: ImagePullBackOff \[ws-2\] => on the child cluster: kubectl -n kube-system describe pod router-ws-2`)
+	i.finds(t, `warning system-pods: kube-router fails .*: ImagePullBackOff, so pods .* no network \[ws-2\] => `+
+		`on the child cluster: kubectl -n kube-system describe pod router-ws-2`)
 
 	for _, node := range []string{"ws-1", "ws-2"} {
 		kubectl(t, i.Child, fmt.Sprintf(nodeIs, node, "True"))

@@ -3,7 +3,31 @@ package main
 import (
 	"fmt"
 	"testing"
+	"time"
 )
+
+// Between two restarts, the kubelet can report a container as terminated instead of CrashLoopBackOff.
+func routerIsNotReady(t *testing.T, i *installation) {
+	ago := func(d time.Duration) string { return time.Now().Add(-d).UTC().Format(time.RFC3339) }
+	report := func(nodeReady string, nodeFor, podFor time.Duration) {
+		kubectl(t, i.Child, fmt.Sprintf(`patch node ws-1 --subresource=status `+
+			`-p {"status":{"conditions":[{"type":"Ready","status":"%s","lastTransitionTime":"%s"}]}}`, nodeReady, ago(nodeFor)))
+		put(t, i.ChildAdmin, router("ws-1", "phase: Running, conditions: [{type: Ready, status: 'False', lastTransitionTime: '"+ago(podFor)+"'}], "+
+			"containerStatuses: [{name: kube-router, restartCount: 1, state: {terminated: {exitCode: 1, reason: Error}}}]"))
+	}
+	report("True", time.Hour, 6*time.Minute)
+	i.finds(t, `warning system-pods: kube-router fails .*: not ready after 5 minutes, so pods on that Node may have no network \[ws-1\] => .*`)
+
+	report("True", time.Hour, 0)
+	i.finds(t)
+	report("Unknown", time.Hour, time.Hour) // the host is asleep
+	i.finds(t)
+	report("True", 0, time.Hour) // it has just woken up
+	i.finds(t)
+
+	report("True", time.Hour, 0)
+	put(t, i.ChildAdmin, router("ws-1", running))
+}
 
 func nodesShareAnAddress(t *testing.T, i *installation) {
 	report := func(node, address, ready string) {

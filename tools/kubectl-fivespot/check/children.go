@@ -114,7 +114,8 @@ func (c *Checker) child(ctx context.Context, of child) []Finding {
 		return found
 	}
 	found = append(found, c.onChild(ctx, of, fleetTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
-		return under("workloads", cluster{api: api, child: name}.refused(ctx)), nil
+		child := cluster{api: api, child: name}
+		return append(about(child.otherRules(ctx), name), under("workloads", child.refused(ctx))...), nil
 	})...)
 	return append(found, c.onChild(ctx, of, fleetTimeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
 		child := cluster{api: api, child: name, lent: lent}

@@ -23,7 +23,9 @@ const (
 
 // node has the fields of a Node that matter here.
 type node struct {
-	ready     corev1.ConditionStatus
+	ready corev1.ConditionStatus
+	// since is the time at which ready has last changed.
+	since     time.Time
 	podCIDRs  []string
 	addresses []netip.Addr
 }
@@ -39,7 +41,7 @@ func (c cluster) nodes(ctx context.Context) (map[string]node, error) {
 			found := node{ready: corev1.ConditionUnknown, podCIDRs: n.Spec.PodCIDRs, addresses: addressesInUse(&n)}
 			for _, condition := range n.Status.Conditions {
 				if condition.Type == corev1.NodeReady {
-					found.ready = condition.Status
+					found.ready, found.since = condition.Status, condition.LastTransitionTime.Time
 				}
 			}
 			all[n.Name] = found
@@ -79,29 +81,41 @@ func (c cluster) podsOf(ctx context.Context, sm *machine, nodes map[string]node,
 	if err != nil {
 		return under("system-pods", c.unchecked("Pods", err))
 	}
-	found := under("system-pods", c.systemPods(pods.Items, now))
+	found := under("system-pods", c.systemPods(n, pods.Items, now))
 	if k0smotron.FiltersPods(sm) {
 		found = append(found, under("firewall", c.firewall(sm, n, pods.Items))...)
 	}
 	return found
 }
 
-func (c cluster) systemPods(pods []corev1.Pod, now time.Time) (found []Finding) {
+// systemPods reports the system pods of a Node that fail. Pods are not ready while their host sleeps, so
+// startLimit begins again when the Node is back.
+func (c cluster) systemPods(n node, pods []corev1.Pod, now time.Time) (found []Finding) {
 	for _, pod := range pods {
 		isSystem := pod.Namespace == metav1.NamespaceSystem || pod.Namespace == "k0s-system" || strings.HasPrefix(pod.Spec.PriorityClassName, "system-")
 		f, fails := faultOf(&pod, now)
-		if !isSystem || !fails {
+		mayBeStarting := f.overdue && now.Sub(n.since) < startLimit
+		if !isSystem || !fails || mayBeStarting {
 			continue
 		}
 		message := fmt.Sprintf("%s fails in %s: %s", f.container, c.title(), f.reason)
-		if f.container == "kube-router" && f.crashed {
-			message += "; no pod starts on that Node, often because the host has a server on port 8080"
+		if f.container == "kube-router" {
+			message += routerFailure(f)
 		}
 		if !slices.ContainsFunc(found, func(other Finding) bool { return other.Message == message }) {
 			found = append(found, forExample(warning(message, c.command(f.command(&pod))))...)
 		}
 	}
 	return found
+}
+
+// routerFailure returns the consequence of a fault of kube-router, which the Node's conditions do not show.
+func routerFailure(f fault) string {
+	const effect = ", so pods on that Node may have no network"
+	if f.crashed {
+		return effect + "; a common cause is a server of the host on one of kube-router's ports, such as port 8080"
+	}
+	return effect
 }
 
 // firewall reports pods that the rules of hostIsolation: Full do not cover. They only apply to the bridge

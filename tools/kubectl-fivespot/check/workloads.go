@@ -24,6 +24,8 @@ type fault struct {
 	container, reason string
 	// crashed reports whether the container has a log with the cause.
 	crashed bool
+	// overdue reports whether the only sign of the fault is that startLimit has passed.
+	overdue bool
 }
 
 // faultOf returns why a pod does not work. found is false if it works, is starting or has ended.
@@ -45,7 +47,7 @@ func faultOf(pod *corev1.Pod, now time.Time) (_ fault, found bool) {
 	if len(pod.Spec.Containers) == 0 || now.Sub(since.Time) < startLimit {
 		return fault{}, false
 	}
-	return fault{container: word(pod.Spec.Containers[0].Name), reason: fmt.Sprintf("not ready after %.0f minutes", startLimit.Minutes())}, true
+	return fault{container: word(pod.Spec.Containers[0].Name), reason: fmt.Sprintf("not ready after %.0f minutes", startLimit.Minutes()), overdue: true}, true
 }
 
 // crashOf returns the fault of a container that keeps exiting. A kill for its memory leaves no trace
