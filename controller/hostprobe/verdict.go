@@ -99,7 +99,8 @@ func (h Hosts) judgeSilence(ctx context.Context, sm *v1beta1.ScheduledMachine, m
 	}
 	switch {
 	case a.objection != "":
-		verdict.Unexplained = a.explain(sm, "its answer does not count while the Node may have volumes in use")
+		verdict.Unexplained = "Wake the real host, which may be asleep with its volumes mounted. " +
+			a.explain(sm, "its answer does not count while the Node may have volumes in use")
 		verdict.Waiting = verdict.Unexplained + ". " + verdict.Waiting
 	case overdue && verdict.Unexplained == "":
 		verdict.Unexplained = "Host " + a.away + " does not answer, and is not abandoned because it may still write to its volumes. " +

@@ -59,6 +59,7 @@ func TestOtherComputer_FreesNoVolume(t *testing.T) {
 		end(d)
 		d.w.Always("the Node keeps its volume", 30*time.Minute, d.holdsVolume)
 		d.awaitCondition("HostAway=True/HostAway", printer.Key().Fingerprint)
+		require.Regexp(t, "^Wake the real host", d.Condition(v1beta1.ConditionHostAway).Message)
 		require.Nil(t, d.SM().Status.Refusal)
 
 		d.w.ChildDown()
