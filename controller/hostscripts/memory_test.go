@@ -125,7 +125,7 @@ func TestDefaultReserve_LeavesRoomBesideFullPods(t *testing.T) {
 	} {
 		m := memory{total: desk.total, owner: desk.owner, ownerFiles: desk.files}
 		reserve := m.defaultReserve(t, usualLayout(), Join{Idle: true})
-		m.pods, m.k0s, m.k0sFiles = m.total-reserve, 256, 250
+		m.pods, m.k0s, m.k0sFiles = m.total-reserve, 260, 250
 		states := []memory{m, m.with(func(m *memory) { m.owner += desk.growth })}
 		for _, swapped := range []int{m.total / 16, m.total / 8, m.total / 4} {
 			states = append(states, m.swapping(swapped).with(func(m *memory) { m.zram = swapped / 3 }))

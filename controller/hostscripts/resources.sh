@@ -2,9 +2,9 @@
 # The functions of join.sh that keep memory and disk space for the owner. They write only to the uploads
 # and the record.
 
-# KiB for k0s, the kubelet, containerd and the shims, which lie outside the pods' limit, and for some
-# growth of the owner.
-K0S_ROOM=524288
+# 640 MiB, in KiB, for some growth of the owner and for what lies outside the pods' limit: k0s, the
+# kubelet, containerd and the shims. With 20 pods, these need about 260 MiB.
+K0S_ROOM=655360
 
 # room_for_guard prints what the default reserve also needs with idle priority, so that memory.sh finds
 # no shortage beside full pods: K0S_ROOM, and the mapped files.

@@ -47,7 +47,7 @@ func TestJoin_RefusesDiskOnWhichKubeletTakesNoPod(t *testing.T) {
 func TestJoin_DefaultReserveCoversWhatTheGuardCounts(t *testing.T) {
 	t.Parallel()
 	desk := memory{total: 16 * gib, owner: 5 * gib, ownerShared: gib, ownerFiles: 300}
-	const normal, idle = 7 * gib, 7*gib + 300 + 512 // what is in use, and a sixteenth
+	const normal, idle = 7 * gib, 7*gib + 300 + 640 // what is in use, and a sixteenth
 	require.Equal(t, normal, desk.defaultReserve(t, usualLayout(), Join{}))
 	for _, l := range []layout{usualLayout(), {slice: "5spot.slice", v1: true}, {slice: "5spot.slice", bareRoot: true}} {
 		require.Equal(t, idle, desk.defaultReserve(t, l, Join{Idle: true}), l)
