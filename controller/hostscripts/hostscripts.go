@@ -171,6 +171,15 @@ func data(join Join, config reclaim.Config) string {
 	write("download", join.Download)
 	write("k0s-directory", join.Directories...)
 	write("skip-check", join.SkippedChecks...)
+	writeNetwork(write, join)
+	b.WriteString(switches(join))
+	write("command", config.MatchCommands...)
+	write("argv", config.MatchArgvSubstrings...)
+	return b.String()
+}
+
+// writeNetwork writes the lines of data about ports and addresses.
+func writeNetwork(write func(kind string, values ...string), join Join) {
 	write("bgp-port", join.PodNetwork.BGPPort)
 	write("metrics-port", join.PodNetwork.MetricsPort)
 	write("gobgp-port", join.PodNetwork.GoBGPPort)
@@ -180,10 +189,6 @@ func data(join Join, config reclaim.Config) string {
 	if !join.PortInProfile {
 		write("free-port", join.KubeletPort)
 	}
-	b.WriteString(switches(join))
-	write("command", config.MatchCommands...)
-	write("argv", config.MatchArgvSubstrings...)
-	return b.String()
 }
 
 // secretNumbers returns the numbers of the uploads that are Join.Secrets.

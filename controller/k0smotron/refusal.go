@@ -1,6 +1,7 @@
 package k0smotron
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -46,16 +47,13 @@ type refusal struct {
 const seeJournal = ". On the host, the details are in: sudo journalctl -t 5spot-join"
 
 func refusals() map[JoinRefusalReason]refusal {
+	all := networkRefusals()
+	maps.Copy(all, otherRefusals())
+	return all
+}
+
+func networkRefusals() map[JoinRefusalReason]refusal {
 	return map[JoinRefusalReason]refusal{
-		ProgramRuns: {hostscripts.StatusProgramRuns, "A program of spec.killIfCommands runs on the host. " +
-			"The machine joins when the program exits. On the host, sudo journalctl -t 5spot-join names the process"},
-		KeptByOwner: {hostscripts.StatusKept, "The owner has created /etc/5spot/keep on the host. " +
-			"The machine joins when that file is deleted"},
-		HostUnchecked: {hostscripts.StatusUnchecked, "The check of the host before the join did not pass" + seeJournal},
-		OnBattery:     {hostscripts.StatusOnBattery, "The host runs on battery. The machine joins when the host is plugged in"},
-		MemoryInUse:   {hostscripts.StatusMemoryInUse, "The owner's programs leave pods less than 256Mi of memory. The machine joins when memory is free"},
-		DiskFull: {hostscripts.StatusDiskFull, "The host's disk is too full for the kubelet to accept pods. " +
-			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "Either ufw or firewalld would block connections to the host's pods, " +
 			"or kube-router would change nftables rules that iptables cannot save and restore. " +
 			"For ufw, delete any rule that denies port 179, and run `sudo ufw allow 179,10250/tcp` on the host. " +
@@ -71,6 +69,20 @@ func refusals() map[JoinRefusalReason]refusal {
 			"For the kubelet, set --port in --kubelet-extra-args in spec.bootstrapSpec. For port 8080, " +
 			"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. For port 50051, upgrade the cluster to k0s 1.35 or later. " +
 			"Or ask the host's owner to free the port" + seeJournal},
+	}
+}
+
+func otherRefusals() map[JoinRefusalReason]refusal {
+	return map[JoinRefusalReason]refusal{
+		ProgramRuns: {hostscripts.StatusProgramRuns, "A program of spec.killIfCommands runs on the host. " +
+			"The machine joins when the program exits. On the host, sudo journalctl -t 5spot-join names the process"},
+		KeptByOwner: {hostscripts.StatusKept, "The owner has created /etc/5spot/keep on the host. " +
+			"The machine joins when that file is deleted"},
+		HostUnchecked: {hostscripts.StatusUnchecked, "The check of the host before the join did not pass" + seeJournal},
+		OnBattery:     {hostscripts.StatusOnBattery, "The host runs on battery. The machine joins when the host is plugged in"},
+		MemoryInUse:   {hostscripts.StatusMemoryInUse, "The owner's programs leave pods less than 256Mi of memory. The machine joins when memory is free"},
+		DiskFull: {hostscripts.StatusDiskFull, "The host's disk is too full for the kubelet to accept pods. " +
+			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +
 			"Check the address in spec.infrastructureSpec. If it is right, ask the host's owner, " +
 			"because that k0s may be in use, and a reset deletes all its data. See docs/on-call.md#another-k0s-on-the-host"},

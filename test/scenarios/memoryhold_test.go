@@ -118,7 +118,7 @@ func TestStoredMemoryHold_KeepsItsEnd(t *testing.T) {
 			sm.Status = v1beta1.ScheduledMachineStatus{}
 			require.NoError(d.t, d.w.Management.Status().Update(d.t.Context(), sm))
 		},
-	}, func(t *testing.T, d hostFixture, change func(hostFixture)) {
+	}, func(_ *testing.T, d hostFixture, change func(hostFixture)) {
 		d.w.Pass(2 * time.Minute)
 		d.runShort()
 		d.w.StopController()
