@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -103,18 +104,21 @@ func (r *settingsReads) expire(read *settingsRead) {
 	}
 }
 
+// listSettings sends its requests together, so that a distant cluster answers within settingsWaitLimit.
 func (c *Connection) listSettings(ctx context.Context) (k0smotron.Child, error) {
 	var daemonSets appsv1.DaemonSetList
 	var profiles, proxies corev1.ConfigMapList
 	system := client.InNamespace(metav1.NamespaceSystem)
-	if err := c.listIfPossible(ctx, &daemonSets); err != nil {
-		return k0smotron.Child{}, fmt.Errorf("listing DaemonSets: %w", err)
-	}
-	if err := c.listIfPossible(ctx, &profiles, system, client.MatchingLabels{k0smotron.ProfileLabel: "default"}); err != nil {
-		return k0smotron.Child{}, fmt.Errorf("listing the worker profiles: %w", err)
-	}
-	if err := c.listIfPossible(ctx, &proxies, system, client.MatchingLabels{"k8s-app": "kube-proxy"}); err != nil {
-		return k0smotron.Child{}, fmt.Errorf("listing the ConfigMaps of kube-proxy: %w", err)
+	var lists errgroup.Group
+	lists.Go(func() error { return c.listIfPossible(ctx, &daemonSets) })
+	lists.Go(func() error {
+		return c.listIfPossible(ctx, &profiles, system, client.MatchingLabels{k0smotron.ProfileLabel: "default"})
+	})
+	lists.Go(func() error {
+		return c.listIfPossible(ctx, &proxies, system, client.MatchingLabels{"k8s-app": "kube-proxy"})
+	})
+	if err := lists.Wait(); err != nil {
+		return k0smotron.Child{}, fmt.Errorf("listing DaemonSets and ConfigMaps: %w", err)
 	}
 	return k0smotron.Child{DaemonSets: daemonSets.Items, DefaultProfiles: profiles.Items, ProxyConfigs: proxies.Items}, nil
 }

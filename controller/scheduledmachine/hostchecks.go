@@ -93,6 +93,9 @@ func skipsDeclaredCheck(ctx context.Context, s *scope) bool {
 	if !exceeds(k0smotron.SkippedChecks(s.sm, k0smotron.Child{}, s.now)) {
 		return false
 	}
-	checks, _ := hostChecks(ctx, s) // a child cluster that cannot be read overrules nothing
-	return exceeds(checks.Skipped)
+	checks, err := hostChecks(ctx, s)
+	if errors.Is(err, childcluster.ErrReading) {
+		return false
+	}
+	return exceeds(checks.Skipped) // a child cluster that cannot be read overrules nothing
 }

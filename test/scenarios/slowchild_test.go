@@ -165,3 +165,29 @@ func TestUnreadableChild_GetsMachinesWithoutTheNetworkChecks(t *testing.T) {
 		require.Empty(t, d.checkedNetwork())
 	})
 }
+
+func TestDistantChild_CostsNoFurtherProbe(t *testing.T) {
+	var counts []int
+	for _, delay := range []time.Duration{0, 200 * time.Millisecond} {
+		withProbeCount(t, func(_ *testing.T, d hostFixture, probes *int) {
+			d.w.Pass(time.Second)
+			d.delayLists(delay)
+			d.add(specNotIsolated).await("there is a Machine", func() bool { return d.Machine() != nil })
+			counts = append(counts, *probes)
+		})
+	}
+	require.Equal(t, counts[0], counts[1])
+}
+
+// The child cluster overrules the annotation, so the Machine rightly skips the test for IPv6.
+func TestSlowChild_ReplacesNoMachineWhileItIsRead(t *testing.T) {
+	withProbeCount(t, func(_ *testing.T, d hostFixture, _ *int) {
+		d.w.Pass(time.Second)
+		d.Refusal = hostscripts.StatusKept
+		d.add(specNotIsolated).annotate(d.SM(), v1beta1.KubeRouterAnnotation, `"dual-stack"`)
+		d.w.Pass(3 * time.Minute)
+		uid := d.Machine().GetUID()
+		d.delayLists(time.Second)
+		d.w.Always("the Machine is kept", 5*time.Minute, func() bool { return d.Machine() != nil && d.Machine().GetUID() == uid })
+	})
+}
