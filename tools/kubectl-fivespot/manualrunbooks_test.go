@@ -26,6 +26,10 @@ func TestManual_RecoversFromABadUpgrade(t *testing.T) {
 		require.Equal(t, "ws-1 ws-2", killed(stop))
 		require.Empty(t, killed(resume))
 	})
+	t.Run("the list survives a failed attempt", func(t *testing.T) {
+		require.Equal(t, "ws-1 ws-2", killed(stop+"(kubectl() { false; }\n"+resume+")"))
+		require.Empty(t, killed(resume))
+	})
 	t.Run("a machine that was out before stays out", func(t *testing.T) {
 		kubectl(t, i.Management, `-n team-a patch sm ws-2 --type=merge -p {"spec":{"killSwitch":true}}`)
 		require.Equal(t, "ws-1 ws-2", killed(stop+stop))
