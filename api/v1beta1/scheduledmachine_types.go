@@ -176,8 +176,10 @@ type ScheduledMachineSpec struct {
 
 	// memoryReserve is the memory that pods cannot use, as a size (8Gi) or a percentage of the host's
 	// memory (50%). 0% reserves nothing. If unset, the reserve is 25%, but at least 4Gi and at most
-	// 75%, and is raised if more memory is in use when the host joins. A change applies from the next
-	// join, and only to hosts that k0smotron provisions over SSH.
+	// 75%, and is raised if more memory is in use when the host joins. With hostPriority Idle, a value
+	// that you set must cover the owner's programs, mapped files, k0s and up to 512Mi more. Otherwise
+	// pods that fill their share end the loan. A change applies from the next join, and only to hosts
+	// that k0smotron provisions over SSH.
 	// +optional
 	// +kubebuilder:validation:MaxLength=16
 	// +kubebuilder:validation:XValidation:rule="self.matches('^(0|[0-9]{1,2}%|[0-9]{1,6}([.][0-9]{1,3})?[MG]i?)$')",message="spec.memoryReserve: must be a size with unit Mi or Gi, or a percentage below 100, for example 8Gi or 25%"

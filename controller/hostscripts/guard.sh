@@ -1,7 +1,7 @@
 #!/bin/sh
 # Ends the pods on a signal of the agent, and cleans a lent host that k0smotron does not clean, as
 # after a power cut or a change of its address. Until an agent has armed, it also watches for the owner.
-# With idle priority, it ends the loan when the owner needs the memory of the pods.
+# With idle priority, it ends the loan when memory is short.
 # Usage: guard.sh watch|stand-in|before-k0s [ROOT], or guard.sh request ROOT REASON. ROOT replaces / in
 # tests, and is otherwise empty.
 # shellcheck source-path=SCRIPTDIR disable=SC2030,SC2031

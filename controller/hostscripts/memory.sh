@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154,SC2034
 # The functions of guard.sh that end a loan when memory is short while its pods hold some.
 #
-# Pods cannot swap, so the kernel would swap the owner's programs instead. What leaves in half a second
+# Pods do not swap, so the kernel would swap the owner's programs instead. What leaves in half a second
 # can take 20 s to return, and systemd-oomd then kills a program even if the pods are gone. So the
 # guard acts before the host swaps, and kills the pods before it does anything else.
 #

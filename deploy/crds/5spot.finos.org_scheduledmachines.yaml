@@ -437,8 +437,10 @@ spec:
                 description: |-
                   memoryReserve is the memory that pods cannot use, as a size (8Gi) or a percentage of the host's
                   memory (50%). 0% reserves nothing. If unset, the reserve is 25%, but at least 4Gi and at most
-                  75%, and is raised if more memory is in use when the host joins. A change applies from the next
-                  join, and only to hosts that k0smotron provisions over SSH.
+                  75%, and is raised if more memory is in use when the host joins. With hostPriority Idle, a value
+                  that you set must cover the owner's programs, mapped files, k0s and up to 512Mi more. Otherwise
+                  pods that fill their share end the loan. A change applies from the next join, and only to hosts
+                  that k0smotron provisions over SSH.
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
@@ -1865,8 +1867,10 @@ spec:
                 description: |-
                   memoryReserve is the memory that pods cannot use, as a size (8Gi) or a percentage of the host's
                   memory (50%). 0% reserves nothing. If unset, the reserve is 25%, but at least 4Gi and at most
-                  75%, and is raised if more memory is in use when the host joins. A change applies from the next
-                  join, and only to hosts that k0smotron provisions over SSH.
+                  75%, and is raised if more memory is in use when the host joins. With hostPriority Idle, a value
+                  that you set must cover the owner's programs, mapped files, k0s and up to 512Mi more. Otherwise
+                  pods that fill their share end the loan. A change applies from the next join, and only to hosts
+                  that k0smotron provisions over SSH.
                 maxLength: 16
                 type: string
                 x-kubernetes-validations:
