@@ -48,16 +48,18 @@ spare_is_low() { [ "$spare" -lt $((total / SHORT_DIVISOR)) ] && [ "$spare" -lt $
 pods_hold_enough() { [ "$pods_memory" -ge $((total / PODS_DIVISOR)) ]; }
 
 # pods_must_end FREE reports whether memory is short while the pods hold enough. It sets spare, to which
-# it adds FREE. Most checks end after the first estimate, which is cheap and never too high.
+# it adds FREE. It refines a low estimate twice, because each step reads more files than the last.
 pods_must_end() {
   read_host || return 1
   measure_swap
   spare=$((available + $1 - swapped - host_mapped))
   spare_is_low || return 1
   read_pods || return 1
-  read_caches || return 1
   measure_files || return 1
-  spare=$((available + $1 + caches - swapped - mapped))
+  spare=$((available + $1 - swapped - mapped))
+  spare_is_low || return 1
+  read_caches || return 1
+  spare=$((spare + caches))
   spare_is_low && pods_hold_enough
 }
 

@@ -31,7 +31,7 @@ func TestStoredPodNetwork_MachineIsKeptUntilTheNetworkChanges(t *testing.T) {
 
 		d.w.StartController(sim.Flags{})
 		d.w.Always("the Machine is kept", 10*time.Minute, func() bool { return !d.machineDeleted() })
-		d.awaitCondition("HostUnfit=True/HostRefuses", "metrics port")
+		d.awaitCondition("HostUnfit=True/HostRefuses", "For port 8080")
 
 		d.setMetricsPort("0")
 		d.w.Await("there is a new Machine", 30*time.Minute, func() bool { return d.Machine() != nil && d.Machine().GetUID() != stored })
