@@ -41,7 +41,7 @@ type Options struct {
 	Processors int
 }
 
-// VM is a workstation with 4 GiB of memory.
+// VM is a workstation with 4.5 GiB of memory.
 type VM struct {
 	t       testing.TB
 	options Options
@@ -84,7 +84,7 @@ func (v *VM) Start() {
 	v.t.Helper()
 	var err error
 	v.qemu, err = process.Start(exec.Command("qemu-system-x86_64", "-nodefaults", "-no-reboot", "-display", "none", "-serial", "stdio",
-		"-machine", "q35,sata=off", "-accel", "tcg,thread=multi,tb-size=1024", "-cpu", "Westmere,+rdrand", "-smp", fmt.Sprint(v.options.Processors), "-m", "4096",
+		"-machine", "q35,sata=off", "-accel", "tcg,thread=multi,tb-size=1024", "-cpu", "Westmere,+rdrand", "-smp", fmt.Sprint(v.options.Processors), "-m", "4608",
 		"-kernel", filepath.Join(v.image, "kernel"),
 		"-append", "root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 no_timer_check tsc=reliable "+
 			"mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests lsm=apparmor nokaslr", // these make the emulation faster
