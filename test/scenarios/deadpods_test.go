@@ -85,6 +85,7 @@ func TestDeadPods_AreLeftToKubernetes(t *testing.T) {
 	}, func(_ *testing.T, d hostFixture, change func(hostFixture)) {
 		exists := d.runDaemonPod()
 		d.spec(specClosed + "," + specNoGrace)
+		d.w.Lag("Machine", 20*time.Millisecond) // so that the controller sees the change first
 		d.awaitMachineGone()
 		change(d)
 		d.w.Always("the pod stays", 100*time.Millisecond, exists)

@@ -62,6 +62,7 @@ func TestReclaim_WaitsForContainersOfPodsWithFinalizers(t *testing.T) {
 		for _, pod := range d.Pods() {
 			d.patch(d.w.Child, pod, `{"metadata":{"finalizers":["batch.kubernetes.io/job-tracking"]}}`)
 		}
+		d.w.Pass(time.Second) // the controller's cache gets the Machine's annotation
 		d.request()
 		d.w.Await("the Machine is deleted before --pod-kill-wait is over", 5*time.Second, d.machineDeleted)
 		require.Zero(t, d.Containers())
