@@ -25,6 +25,7 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 	slow.Test(t, "boots a workstation in QEMU")
 	t.Parallel()
 	s, workstation := newWorkstation(t, 1)
+	s.limitTheGuard()
 	s.onHost("/opt/test/owner.sh")
 	s.startDesktop("daemon", markerRuns)
 	all, persistent := s.state("all"), s.state("")
@@ -91,6 +92,15 @@ func newWorkstation(t testing.TB, processors int) (*environment, *vm.VM) {
 	s.host = workstation
 	s.installSoftware()
 	return s, workstation
+}
+
+// limitTheGuard leaves most of the emulated processor to k0s, which only gets idle time. The guard's
+// checks take longer on a slow or busy machine, but its pauses do not, so k0s would hardly run there.
+func (s *environment) limitTheGuard() {
+	s.onHost("sh", "-c", `set -e
+cd /usr/lib/systemd/system
+mkdir 5spot-guard.service.d
+printf '[Service]\nCPUQuota=30%%\n' >5spot-guard.service.d/emulated.conf`)
 }
 
 func (s *environment) state(scope string) sets.Set[string] {
