@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"5spot.finos.org/node-reclaim/api/reclaim"
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/test/framework/controlplane"
 	"5spot.finos.org/node-reclaim/test/framework/slow"
@@ -26,6 +27,7 @@ func TestWorkstation_IsLeftAsFound(t *testing.T) {
 	t.Parallel()
 	s, workstation := newWorkstation(t, 1)
 	s.limitTheGuard()
+	s.removeTheReadinessProbe()
 	s.onHost("/opt/test/owner.sh")
 	s.startDesktop("daemon", markerRuns)
 	all, persistent := s.state("all"), s.state("")
@@ -101,6 +103,13 @@ func (s *environment) limitTheGuard() {
 cd /usr/lib/systemd/system
 mkdir 5spot-guard.service.d
 printf '[Service]\nCPUQuota=30%%\n' >5spot-guard.service.d/emulated.conf`)
+}
+
+// removeTheReadinessProbe leaves the pods' share to the installer. On a slow or busy machine, an
+// emulated probe takes longer than its period. The tests in containers keep it.
+func (s *environment) removeTheReadinessProbe() {
+	s.kubectl("patch", "daemonset", daemonSet, "--namespace", reclaim.Namespace, "--type=json",
+		"--patch", `[{"op": "remove", "path": "/spec/template/spec/containers/0/readinessProbe"}]`)
 }
 
 func (s *environment) state(scope string) sets.Set[string] {
