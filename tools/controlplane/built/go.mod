@@ -7,7 +7,7 @@ go 1.27.0
 require (
 	5spot.finos.org/node-reclaim v0.0.0
 	go.etcd.io/etcd/server/v3 v3.7.5
-	sigs.k8s.io/cluster-api v1.14.2
+	sigs.k8s.io/cluster-api v1.14.4
 )
 
 require (
@@ -153,4 +153,4 @@ replace 5spot.finos.org/node-reclaim => ../../..
 
 // Cluster API replaces its API module by a directory of its repository. Here, the published version
 // replaces it.
-replace sigs.k8s.io/cluster-api/api => sigs.k8s.io/cluster-api/api v1.14.2
+replace sigs.k8s.io/cluster-api/api => sigs.k8s.io/cluster-api/api v1.14.4
