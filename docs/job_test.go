@@ -1,7 +1,9 @@
 package docs
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -10,20 +12,35 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// runJob runs the command of the guide's Job with other args.
-func runJob(t *testing.T, args ...string) (output string, status int) {
+// runJob runs the command of the guide's Job with other args, as a task that has already failed the
+// given number of times.
+func runJob(t *testing.T, failures string, args ...string) (output string, status int) {
 	var job batchv1.Job
 	example := submatches("(?s)```yaml\n(.*?)```", readWhole(t, "guides/workloads.md"))[0]
 	require.NoError(t, yaml.UnmarshalStrict([]byte(example), &job))
-	command := slices.Concat(job.Spec.Template.Spec.Containers[0].Command, args)
+	container := job.Spec.Template.Spec.Containers[0]
+	command := slices.Concat(container.Command, args)
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Env = os.Environ()
+	for _, variable := range container.Env {
+		if variable.ValueFrom.FieldRef.FieldPath == "metadata.annotations['"+batchv1.JobIndexFailureCountAnnotation+"']" {
+			cmd.Env = append(cmd.Env, variable.Name+"="+failures)
+		}
+	}
 	printed, err := cmd.Output()
 	require.NotNil(t, cmd.ProcessState, err)
 	return string(printed), cmd.ProcessState.ExitCode()
 }
 
+// replaceSleep puts a script named sleep first in PATH.
+func replaceSleep(t *testing.T, script string) {
+	bin := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(bin, "sleep"), []byte("#!/bin/sh\n"+script), 0o700))
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+}
+
 func TestJob_FailsWithoutArgs(t *testing.T) {
-	_, status := runJob(t)
+	_, status := runJob(t, "0")
 	require.Positive(t, status)
 }
 
@@ -41,9 +58,43 @@ func TestJob_SucceedsOnlyIfItsProgramWasNotInterrupted(t *testing.T) {
 		"exit 0 on SIGTERM": {interrupted, "saved\n", 143},
 	} {
 		t.Run(name, func(t *testing.T) {
-			output, status := runJob(t, "sh", "-c", tt.program)
+			output, status := runJob(t, "0", "sh", "-c", tt.program)
 			require.Equal(t, tt.status, status)
 			require.Equal(t, tt.output, output)
 		})
 	}
+}
+
+// The pause keeps a host on which every task fails full, so that it does not get all retries.
+func TestJob_PausesOnlyAfterARepeatedFailure(t *testing.T) {
+	replaceSleep(t, "echo slept")
+	for name, tt := range map[string]struct {
+		failures, program string
+		status            int
+		pauses            bool
+	}{
+		"first failure":           {"0", "exit 3", 3, false},
+		"second failure":          {"1", "exit 3", 3, true},
+		"success after a failure": {"1", "exit 0", 0, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			output, status := runJob(t, tt.failures, "sh", "-c", tt.program)
+			require.Equal(t, tt.status, status)
+			if tt.pauses {
+				require.Contains(t, output, "slept")
+			} else {
+				require.Empty(t, output)
+			}
+		})
+	}
+}
+
+// A drain must not have to wait for the grace period of a pod that only pauses.
+func TestJob_EndsItsPauseOnSIGTERM(t *testing.T) {
+	sleep, err := exec.LookPath("sleep")
+	require.NoError(t, err)
+	replaceSleep(t, "trap 'kill $!; echo interrupted; exit' TERM; "+sleep+" 60 >&- 2>&- & kill $PPID; wait")
+	output, status := runJob(t, "1", "false")
+	require.Equal(t, 143, status)
+	require.Contains(t, output, "interrupted")
 }

@@ -84,7 +84,7 @@ func TestWorkloads_ContinueElsewhere(t *testing.T) {
 		t.Parallel()
 		job := documentedJob(t, "frames")
 		require.NoError(t, l.ChildAdmin.Create(ctx, job))
-		for range 4 {
+		for range *job.Spec.BackoffLimitPerIndex + 1 {
 			require.NoError(t, l.ChildAdmin.Status().Patch(ctx, bindNextPod(t, l, "frames-7-", "server"), mergePatch(programFailed)))
 		}
 		for range 39 {
