@@ -106,8 +106,9 @@ follow_name_servers() {
   remember_servers
   coredns_bundles | while IFS= read -r config; do
     file=$data_dir/containerd/io.containerd.grpc.v1.cri/sandboxes/$(sandbox_of "$config")/resolv.conf
-    if [ -f "$file" ]; then
-      update_pod "$file" "$(cat "${config%/*}/init.pid" 2>/dev/null)"
+    pid=$(cat "${config%/*}/init.pid" 2>/dev/null) # missing while containerd creates the container
+    if [ -f "$file" ] && [ -n "$pid" ]; then
+      update_pod "$file" "$pid"
     fi
   done
 }

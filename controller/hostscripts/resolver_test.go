@@ -157,3 +157,15 @@ func TestResolver_FollowsEachChangeInTheFileThatIsMounted(t *testing.T) {
 		require.Equal(t, "search office.test\n"+resolverWith(server), h.read(t, "in-pod"))
 	}
 }
+
+func TestResolver_SkipsContainerWithoutPID(t *testing.T) {
+	t.Parallel()
+	h := newHostInOffice(t, os.Getenv("PATH"))
+	coreDNS := h.runPod(t, "a0", "kube-system", "coredns-1", officeResolver)
+	require.NoError(t, os.Remove(h.root+"/run/k0s/containerd/io.containerd.runtime.v2.task/k8s.io/ca0/init.pid"))
+	// Without a PID, the path of the pod's network is that of the host's.
+	require.NoError(t, os.Rename(fmt.Sprintf("%s/proc/%d/net", h.root, coreDNS.Process.Pid), h.root+"/proc/net"))
+	h.write(t, "etc/resolv.conf", resolverWith("2001:db8::53"))
+	h.protectFor(t, 1)
+	require.Equal(t, officeResolver, h.read(t, resolverOf("a0")))
+}
