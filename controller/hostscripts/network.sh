@@ -15,6 +15,12 @@ ROUTER_SETTINGS="net/ipv4/conf/all/forwarding=1 net/ipv4/conf/default/forwarding
   $IPV6_ROUTER_SETTINGS"
 BRIDGE_SETTINGS='net/bridge/bridge-nf-call-iptables=1 net/bridge/bridge-nf-call-ip6tables=1'
 
+# The comments of the rules of forwarding.sh. The second is that of kube-router, word for word.
+RETURN_COMMENT='5spot: leave it to the policy'
+ROUTER_COMMENT='allow outbound node port traffic on node interface with which node ip is associated'
+BRIDGED_COMMENT='5spot: frames of a bridged uplink'
+PAIRS="$RETURN_COMMENT|$ROUTER_COMMENT"
+
 # has_own_network reports whether k0s has a network namespace, and so changes no network of the host.
 has_own_network() { [ "$(recorded network)" = own ]; }
 
@@ -179,9 +185,33 @@ bridge_rule() {
   system "$1" --wait "$2" FORWARD ! -i kube-bridge -m physdev --physdev-is-bridged -m comment --comment 5spot -j ACCEPT
 }
 
+# replacement OLD NEW prints input for iptables-restore --noflush that deletes rules and appends others.
+replacement() {
+  echo '*filter'
+  printf '%s\n' "$1" | sed -n 's/^-A /-D /p'
+  printf '%s\n' "$2" | grep .
+  echo COMMIT
+}
+
+# remove_forward_rules PATTERN PROGRAM... removes the rules of forwarding.sh that match a pattern.
+# Without one of 5-Spot among them, kube-router's rule may belong to a cluster of the owner.
+remove_forward_rules() {
+  pattern=$1
+  shift
+  for tables; do
+    for family in iptables ip6tables; do
+      found=$(bundled "$tables" $family-save | grep -E "^-A FORWARD .*($pattern)")
+      case $found in
+        *'"5spot: '*) replacement "$found" '' | bundled "$tables" $family-restore --wait --noflush ;;
+      esac
+    done
+  done
+} 2>/dev/null
+
 # remove_own_rules removes what protect.sh has added to the firewall.
 remove_own_rules() {
   system nft delete table inet fivespot
+  remove_forward_rules "$PAIRS|$BRIDGED_COMMENT" xtables-nft-multi xtables-legacy-multi
   bridge_rule iptables -D
   bridge_rule ip6tables -D
 } 2>/dev/null
@@ -200,10 +230,15 @@ is_unused() {
   ! printf '%s\n' "$content" | grep -qvE '^[[:space:]]*(table .*|chain (INPUT|OUTPUT|FORWARD|PREROUTING|POSTROUTING) .|type .* policy accept;|[}])?$'
 }
 
+# configured_settings prints the lines of the sysctl files that the owner has written since the join.
+configured_settings() {
+  find "$root/etc/sysctl.conf" "$root/etc/sysctl.d" -type f -newer "$record/settings" -exec cat {} + 2>/dev/null |
+    sed '/^ *[#;]/d; s/ip_forward/conf.all.forwarding conf.default.forwarding/' | tr . /
+}
+
 # restore_settings SETTING... skips settings that the owner has configured since the join.
 restore_settings() {
-  configured=$(find "$root/etc/sysctl.conf" "$root/etc/sysctl.d" -type f -newer "$record/settings" -exec cat {} + 2>/dev/null |
-    sed '/^ *[#;]/d; s/ip_forward/conf.all.forwarding conf.default.forwarding/' | tr . /)
+  configured=$(configured_settings)
   for setting; do
     name=${setting%=*} file=$root/proc/sys/${setting%=*}
     case $configured in *"${name#*/*/}"*) continue ;; esac

@@ -5,15 +5,26 @@
 # NFS servers trust the address that a pod gets by SNAT, and the user ID that it claims.
 NFS='ct status snat meta l4proto { 6, 17 } th dport { 111, 2049 }'
 
-# uplinks prints the Ethernet and Wi-Fi interfaces with a default route or the route to the API server.
-uplinks() {
+# A connection that a peer of a tunnel begins, without NAT. The host's own encrypted packets also come
+# from the tunnel's interface, but they have its address. After routing, iiftype is that of the outgoing
+# interface, so the kind identifies a tunnel.
+TUNNEL_KINDS='{ "wireguard", "tun", "ovpn", "ovpn-dco", "ppp", "xfrm", "vti" }'
+FROM_TUNNEL="meta iifkind $TUNNEL_KINDS ct direction original ct status & (snat | dnat) == 0 fib saddr type != local"
+
+# routed_links prints the interfaces with a default route or the route to the API server.
+routed_links() {
   {
     system ip -4 route show default
     system ip -6 route show default
     for address in $(recorded api); do
       system ip route get "$address"
     done
-  } 2>/dev/null | sed -n 's/.* dev \([A-Za-z0-9_.-]*\) .*/\1/p' | sort -u | while read -r link; do
+  } 2>/dev/null | sed -n 's/.* dev \([A-Za-z0-9_.-]*\) .*/\1/p' | sort -u
+}
+
+# uplinks prints those of routed_links that are Ethernet or Wi-Fi.
+uplinks() {
+  routed_links | while read -r link; do
     if grep -qsx 1 "$root/sys/class/net/$link/type" && [ ! -e "$root/sys/class/net/$link/tun_flags" ]; then
       echo "$link"
     fi
@@ -33,6 +44,23 @@ closed_routes() {
     for family in ipv4 ipv6; do
       if [ -z "${others-}" ] && ! grep -qF -e "/$family/conf/all/" -e "/$family/conf/$link/" "$record/forwarding"; then
         echo "meta nfproto $family iifname \"$link\" oifname != \"$link\" oifname != \"kube-bridge\" drop"
+      fi
+    done
+  done
+}
+
+# forwards_for_owner FAMILY reports whether the host would forward packets without the loan, too.
+forwards_for_owner() {
+  grep -qF "/$1/conf/" "$record/forwarding" || configured_settings | grep -qE "$1/conf/.*forwarding *= *1"
+}
+
+# closed_tunnels prints rules that keep the peers of a VPN from the LAN of each interface of its input,
+# if the host forwards only for k0s. A subnet router still works, because it uses NAT.
+closed_tunnels() {
+  while read -r link; do
+    for family in ipv4 ipv6; do
+      if [ -z "${others-}" ] && ! forwards_for_owner $family; then
+        echo "meta nfproto $family oifname \"$link\" $FROM_TUNNEL drop"
       fi
     done
   done
@@ -87,6 +115,7 @@ table inet fivespot {
   }
   chain to_networks {
     type filter hook postrouting priority 200
+    $(uplinks | closed_tunnels)
     iifname != "kube-bridge" accept
     ct direction reply accept
     $dns

@@ -1,8 +1,9 @@
 #!/bin/sh
 # Keeps the cluster from changing how the host works for its owner. k0s, the kubelet and kube-router
 # change settings whenever they start, and the owner can reload the firewall or connect another
-# network at any time. So 5spot-protect.service runs this before k0s, and every 10 seconds beside it.
-# Usage: protect.sh once|repeat|check|before-k0s|kill-pods [ROOT]. ROOT replaces / in tests.
+# network at any time. So 5spot-protect.service runs this before k0s, and beside it, within
+# 10 seconds of any change.
+# Usage: protect.sh once|repeat|stopped|check|before-k0s|kill-pods [ROOT]. ROOT replaces / in tests.
 # shellcheck source-path=SCRIPTDIR disable=SC2154
 here=${0%/*} root=${2-}
 . "$here/clean.sh"
@@ -11,6 +12,7 @@ here=${0%/*} root=${2-}
 . "$here/units.sh"
 . "$here/resolver.sh"
 . "$here/nftables.sh"
+. "$here/forwarding.sh"
 machine=$(recorded machine) isolation=$(recorded isolation) mounts=$(recorded mounts) api=$(recorded api)
 networks=$record/private/etc/cni/net.d
 read_unit
@@ -156,6 +158,9 @@ protect() {
     keep_advertisements
   fi
   keep_bridges
+  if [ -n "$(recorded owner)" ]; then
+    keep_forwarding # before kube-router restarts, and would put its rule first
+  fi
   keep_masquerading
   if [ "$isolation" = Full ]; then
     report_networks
@@ -197,7 +202,7 @@ repeat() {
   if ! has_own_network; then
     quiet_ports &
   fi
-  while system sleep 10; do
+  while system sleep 9; do
     if [ ! -d "$record" ]; then
       remove_own_rules
       return 0
@@ -206,6 +211,9 @@ repeat() {
     follow_name_servers
   done
 }
+
+# stopped removes the pairs of forwarding.sh. Without repeat, they would hide the rules that the owner appends.
+stopped() { remove_forward_rules "$PAIRS" xtables-nft-multi xtables-legacy-multi; }
 
 # before_k0s fails without the protection. If k0s has a network namespace, this runs there. It removes
 # the cgroups of the pods that ended with k0s, as soon as they are empty, because the kubelet would
@@ -234,6 +242,7 @@ after_k0s() {
 case $1 in
   once) once ;;
   repeat) repeat ;;
+  stopped) stopped ;;
   check) firewall | system nft -c -f /dev/stdin ;;
   before-k0s) before_k0s ;;
   kill-pods) after_k0s ;;

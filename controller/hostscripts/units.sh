@@ -145,6 +145,7 @@ PartOf=k0sworker.service
 [Service]
 ExecStartPre=/bin/sh $record/protect.sh once
 ExecStart=/bin/sh $record/protect.sh repeat
+ExecStopPost=-/bin/sh $record/protect.sh stopped
 $(recorded slice | sed 's/^/Slice=/')
 SyslogIdentifier=5spot-protect
 Restart=always
