@@ -43,7 +43,12 @@ measure_files() {
   mapped=$((owner_files + larger))
 }
 
-spare_is_low() { [ "$spare" -lt $((total / SHORT_DIVISOR)) ] && [ "$spare" -lt $SHORT_LIMIT ]; }
+# spare_is_low sets threshold, and reports whether less is spare.
+spare_is_low() {
+  order $((total / SHORT_DIVISOR)) $SHORT_LIMIT
+  threshold=$smaller
+  [ "$spare" -lt "$threshold" ]
+}
 
 pods_hold_enough() { [ "$pods_memory" -ge $((total / PODS_DIVISOR)) ]; }
 
@@ -101,10 +106,13 @@ end_for_memory() {
     kill_kubelet
     kill_cgroup "$pods_cgroup"
   fi
-  sizes="$(((available + free_lists + caches) / 1024)) MiB were available"
-  sizes="$sizes ($((mapped / 1024)) MiB mapped, $((swapped / 1024)) MiB newly swapped)"
+  order 0 "$spare"
+  sizes="$((larger / 1024)) MiB were spare"
+  sizes="$sizes, below the threshold of $(((threshold + 1023) / 1024)) MiB" # rounded up, so the two differ
   sizes="$sizes, and pods held $((pods_memory / 1024)) MiB"
-  give_back "memory is short: $sizes" "memory: $sizes"
+  details="$(((available + free_lists + caches) / 1024)) MiB were available"
+  details="$details, less $((mapped / 1024)) MiB of mapped files and $((swapped / 1024)) MiB newly swapped"
+  give_back "memory is short: $sizes; $details" "memory: $sizes"
 }
 
 # watch_memory runs in a process of its own, until the loan ends.

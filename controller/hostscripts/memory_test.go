@@ -203,8 +203,16 @@ func TestWatchMemory_GivesSizesAsReason(t *testing.T) {
 	h, l := newHost(t, os.Getenv("PATH")), usualLayout()
 	short := needed().swapping(300).with(func(m *memory) { m.zfs, m.freeLists = 20, 4 })
 	require.Equal(t, 2, h.watchMemory(t, l, "", busy().files(l), short.files(l)))
-	require.Contains(t, h.read(t, "given-back"),
-		"\nmemory: 1835 MiB were available (1024 MiB mapped, 300 MiB newly swapped), and pods held 24576 MiB\n")
+	const sizes = "511 MiB were spare, below the threshold of 512 MiB, and pods held 24576 MiB"
+	require.Contains(t, h.read(t, "given-back"), "\nmemory: "+sizes+"\nmemory is short: "+sizes+
+		"; 1835 MiB were available, less 1024 MiB of mapped files and 300 MiB newly swapped\n")
+}
+
+func TestWatchMemory_ReasonHasNoNegativeSize(t *testing.T) {
+	t.Parallel()
+	h, short := newHost(t, os.Getenv("PATH")), memory{total: 7900, owner: 3900, ownerFiles: 2000, pods: 3000}
+	require.Equal(t, 1, h.watchMemory(t, usualLayout(), "", short.files(usualLayout())))
+	require.Contains(t, h.read(t, "given-back"), "\nmemory: 0 MiB were spare, below the threshold of 247 MiB, ")
 }
 
 // A guard that is killed after the pause leaves k0s stopped, so each guard first continues it.
@@ -245,7 +253,7 @@ func TestGuard_RequestsReclaimWhenOwnerNeedsMemory(t *testing.T) {
 			// The first two processes listen on the pipes.
 			h.callGuard(t, `start_listening; set -- $listeners; shift 2; [ $# = 0 ] || wait "$1"`)
 			require.Equal(t, idle, h.has(leavingPath))
-			require.Equal(t, idle, strings.Contains(h.read(t, "calls"), "reclaim-reason=memory: 1535 MiB were available "))
+			require.Equal(t, idle, strings.Contains(h.read(t, "calls"), "reclaim-reason=memory: 511 MiB were spare, "))
 		}
 	})
 }
