@@ -153,8 +153,8 @@ func endsAt(t *testing.T, shellPath string, l layout, states ...memory) int {
 	return newHost(t, shellPath).watchMemory(t, l, "", checks...)
 }
 
-// defaultReserve returns the reserve in MiB with which a host in state m joins.
-func (m memory) defaultReserve(t *testing.T, l layout, join Join) int {
+// onNewHost returns a host in state m that is not lent.
+func (m memory) onNewHost(t *testing.T, l layout) host {
 	t.Helper()
 	h := newHost(t, os.Getenv("PATH"))
 	for name, content := range m.files(l) {
@@ -162,6 +162,13 @@ func (m memory) defaultReserve(t *testing.T, l layout, join Join) int {
 			h.write(t, name, content)
 		}
 	}
+	return h
+}
+
+// defaultReserve returns the reserve in MiB with which a host in state m joins.
+func (m memory) defaultReserve(t *testing.T, l layout, join Join) int {
+	t.Helper()
+	h := m.onNewHost(t, l)
 	status, output := h.joinAs(t, join)
 	require.Zero(t, status, output)
 	reserve, err := strconv.Atoi(strings.TrimSuffix(h.expand(t, ReservedMemory), "Mi"))

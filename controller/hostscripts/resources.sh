@@ -6,11 +6,11 @@
 # kubelet, containerd and the shims. With 20 pods, these need about 260 MiB.
 K0S_ROOM=655360
 
-# room_for_guard prints what the default reserve also needs with idle priority, so that memory.sh finds
-# no shortage beside full pods: K0S_ROOM, and the mapped files.
-room_for_guard() {
+# measure_for_guard sets room and mapped to what the default reserve also needs with idle priority, so
+# that memory.sh finds no shortage beside full pods: K0S_ROOM, and the mapped files.
+measure_for_guard() {
+  room=0 mapped=0
   if [ -z "$(values priority)" ]; then
-    echo 0
     return
   fi
   files=0
@@ -18,16 +18,18 @@ room_for_guard() {
     read_host_files
   fi
   order 0 "$files"
-  echo $((K0S_ROOM + larger))
+  room=$K0S_ROOM mapped=$larger
 }
 
 # reserved_memory prints the memory that pods cannot use. The default covers what is in use, a sixteenth
-# of all, and room_for_guard. It fails if less than 256 MiB remain, with which the kubelet starts no pod
-# or does not start at all. The status is 3 if the memory in use is the cause. Huge pages count twice:
-# they are in use, and the kubelet subtracts them from what remains.
+# of all, and what the guard needs. It fails if less than 256 MiB remain, with which the kubelet starts no
+# pod or does not start at all. The status is 3 if the memory in use is the cause, and 4 if enough would
+# remain without the mapped files. Huge pages count twice: they are in use, and the kubelet subtracts them
+# from what remains.
 reserved_memory() {
   read_caches
-  awk -v wanted="$(values reserve)" -v caches="$caches" -v room="$(room_for_guard)" '
+  measure_for_guard
+  awk -v wanted="$(values reserve)" -v caches="$caches" -v room="$room" -v mapped="$mapped" '
     $1 == "MemTotal:" { total = $2 }
     $1 == "Hugetlb:" { huge = $2 }
     $1 == "MemAvailable:" { used = total - $2 - caches + total / 16 + room }
@@ -45,8 +47,20 @@ reserved_memory() {
       if (total - huge - reserve < 256 * size["Mi"]) exit 1
       if (wanted == "" && reserve < used) reserve = used
       if (total - huge - reserve < 256 * size["Mi"]) exit 3
+      if (wanted == "" && reserve < used + mapped) reserve = used + mapped
+      if (total - huge - reserve < 256 * size["Mi"]) exit 4
       printf "%dMi\n", reserve / 1024
     }' "$root/proc/meminfo"
+}
+
+# advice_for_full_memory offers a lower reserve only without idle priority. With it, the guard would end the
+# loan as soon as the pods use their share.
+advice_for_full_memory() {
+  if [ -n "$(values priority)" ]; then
+    echo "close some"
+  else
+    echo "close some, or set spec.memoryReserve"
+  fi
 }
 
 reserve_memory() {
@@ -54,7 +68,8 @@ reserve_memory() {
   status=$?
   case $status in
     0) return ;;
-    3) refuse "$MEMORY_IN_USE" "running programs leave pods less than 256Mi of memory; close some, or set spec.memoryReserve" ;;
+    3) refuse "$MEMORY_IN_USE" "running programs leave pods less than 256Mi of memory; $(advice_for_full_memory)" ;;
+    4) refuse "$MEMORY_IN_USE" "mapped files leave pods less than 256Mi of memory; close the programs that map large files, such as a torrent client" ;;
   esac
   reserve=$(values reserve)
   refuse "$RESERVE_TOO_LARGE" "spec.memoryReserve ${reserve:-by default} leaves pods less than 256Mi of its memory outside of huge pages; set a lower value, or reserve fewer huge pages"

@@ -61,6 +61,29 @@ func TestJoin_DefaultReserveCoversWhatTheGuardCounts(t *testing.T) {
 	}
 }
 
+// k0smotron retries at once if the text changes, so it has no size of the moment.
+func TestJoin_NamesWhatLeavesPodsNoMemory(t *testing.T) {
+	t.Parallel()
+	const (
+		prefix   = "This machine does not join its cluster: "
+		mapped   = "mapped files leave pods less than 256Mi of memory; close the programs that map large files, such as a torrent client"
+		programs = "running programs leave pods less than 256Mi of memory; close some"
+	)
+	for name, test := range map[string]struct {
+		state memory
+		idle  bool
+		want  string
+	}{
+		"mapped files":             {memory{total: 32 * gib, owner: 4 * gib, ownerFiles: 27 * gib}, true, mapped},
+		"programs":                 {memory{total: 32 * gib, owner: 30 * gib, ownerFiles: gib}, true, programs},
+		"programs without a guard": {memory{total: 32 * gib, owner: 30 * gib, ownerFiles: gib}, false, programs + ", or set spec.memoryReserve"},
+	} {
+		status, output := test.state.onNewHost(t, usualLayout()).joinAs(t, Join{Idle: test.idle})
+		require.Equal(t, StatusMemoryInUse, status, name)
+		require.Equal(t, prefix+test.want+"\n", output, name)
+	}
+}
+
 func TestJoin_LeavesProcessIDsToOwner(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
