@@ -110,7 +110,18 @@ func TestMemoryHold_WaitsForAUserUnlessAfterReclaimIsReturn(t *testing.T) {
 }
 
 func TestStoredMemoryHold_KeepsItsEnd(t *testing.T) {
-	end := time.Date(2026, 4, 21, 7, 2, 0, 0, time.UTC)
+	t.Run("2.0.2", func(t *testing.T) {
+		requireStoredHold(t, "2.0.2/objects/memory.yaml", time.Date(2026, 4, 21, 7, 2, 0, 0, time.UTC),
+			"(memory: the owner needs more than spec.memoryReserve). Rejoins on Tuesday at 07:02 UTC")
+	})
+	t.Run("2.0.3", func(t *testing.T) {
+		requireStoredHold(t, "2.0.3/objects/memory.yaml", time.Date(2026, 4, 20, 19, 32, 44, 0, time.UTC),
+			"(memory: 612 MiB were available (400 MiB mapped, 0 MiB newly swapped), and pods held 2268 MiB). Rejoins on Monday at 19:32 UTC")
+	})
+}
+
+// requireStoredHold checks that the hold of a fixture lasts until end, and that its message has the text.
+func requireStoredHold(t *testing.T, fixture string, end time.Time, text string) {
 	eachLent(t, "", map[string]func(hostFixture){
 		"upgrade": func(hostFixture) {},
 		"restore": func(d hostFixture) { // only the annotation has the hold
@@ -122,11 +133,10 @@ func TestStoredMemoryHold_KeepsItsEnd(t *testing.T) {
 		d.w.Pass(2 * time.Minute)
 		d.runShort()
 		d.w.StopController()
-		d.load("2.0.2/objects/memory.yaml")
+		d.load(fixture)
 		change(d)
 		d.w.StartController(sim.Flags{})
-		d.awaitCondition("Reclaimed=True/EmergencyReclaim", "Reclaimed because the host was short of memory "+
-			"(memory: the owner needs more than spec.memoryReserve). Rejoins on Tuesday at 07:02 UTC")
+		d.awaitCondition("Reclaimed=True/EmergencyReclaim", "Reclaimed because the host was short of memory "+text)
 		d.w.Always("it is held out", time.Until(end)-time.Second, func() bool { return d.Machine() == nil })
 		d.AwaitLent(5 * time.Minute)
 	})

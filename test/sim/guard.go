@@ -31,7 +31,7 @@ const (
 )
 
 // MemoryReason is the reason of the guard's request when the host is short of memory.
-const MemoryReason = "memory: 612 MiB were available (400 MiB mapped, 0 MiB newly swapped), and pods held 2268 MiB"
+const MemoryReason = "memory: 212 MiB were spare, below the threshold of 512 MiB, and pods held 2268 MiB"
 
 // guard is 5spot-guard.service: it cleans the host when the kubelet's Node is gone or replaced,
 // when its credential stays rejected, and after a signal of the agent.

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// PreviousRelease is the commit from which the upgrade is tested: 2.0.2.
-const PreviousRelease = "298cf675"
+// PreviousRelease is the commit from which the upgrade is tested: 2.0.3.
+const PreviousRelease = "248823d6"
 
 // Tree is a directory with the sources of one version.
 type Tree string
