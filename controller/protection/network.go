@@ -40,6 +40,7 @@ type PodNetwork struct {
 	DaemonSet types.NamespacedName
 	// NoEgress is true if kube-router may not masquerade the traffic of pods.
 	NoEgress bool
+	AdminAPI k0smotron.AdminAPI
 }
 
 // Lister lists objects of a child cluster.
@@ -92,7 +93,7 @@ func privilegedNamespaces(ctx context.Context, lister Lister) ([]string, error) 
 // networkOf examines one namespace. A kube-router that runs the network outside kube-system has to be
 // declared with KubeRouterAnnotation.
 func networkOf(namespace string, daemonSets []appsv1.DaemonSet) PodNetwork {
-	network := PodNetwork{Router: k0smotron.RouterOf(daemonSets)}
+	network := PodNetwork{Router: k0smotron.RouterOf(daemonSets), AdminAPI: k0smotron.AdminAPIOf(daemonSets)}
 	if network.Router == k0smotron.RouterRunsNetwork && namespace != metav1.NamespaceSystem {
 		network.Router = k0smotron.RouterNotSeen
 	}
@@ -119,6 +120,7 @@ func merge(parts []PodNetwork) (all PodNetwork) {
 	for _, part := range parts {
 		all.Router, all.NoEgress = cmp.Or(all.Router, part.Router), all.NoEgress || part.NoEgress
 		all.Plugin, all.DaemonSet = cmp.Or(all.Plugin, part.Plugin), cmp.Or(all.DaemonSet, part.DaemonSet)
+		all.AdminAPI = max(all.AdminAPI, part.AdminAPI)
 	}
 	return all
 }

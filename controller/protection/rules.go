@@ -82,14 +82,54 @@ const (
 	declare = "set the annotation " + v1beta1.KubeRouterAnnotation + " to ipv4, ipv6 or dual-stack"
 )
 
-// Network returns a gap if the pods' firewall would not hold. network and err are the results of
-// ReadNetwork. What the DaemonSets show overrules the annotation.
+// DependsOnNetwork reports whether the Node of an isolated machine shares the owner's address. Otherwise
+// Network returns nil.
+func DependsOnNetwork(sm *v1beta1.ScheduledMachine) bool {
+	return DependsOnChild(sm) && !k0smotron.HasOwnNetwork(sm)
+}
+
+// Network returns a gap if the pods' firewall would not hold, or if kube-router would open the host to the
+// LAN. network and err are the results of ReadNetwork.
 func Network(sm *v1beta1.ScheduledMachine, network PodNetwork, err error) *Gap {
-	if !sm.Spec.HasOwner() || !k0smotron.FiltersPods(sm) {
+	if !DependsOnNetwork(sm) {
 		return nil
 	}
 	if err != nil && !apierrors.IsForbidden(err) {
 		return readFailure(err)
+	}
+	return cmp.Or(firewall(sm, network, err), adminAPI(network.AdminAPI))
+}
+
+// adminAPI returns a gap if GoBGP's admin API would be open. It offers a flag only to the versions of
+// kube-router that have it, because the others would exit on every Node.
+func adminAPI(state k0smotron.AdminAPI) *Gap {
+	const (
+		extraArgs = "spec.network.kuberouter.extraArgs of the cluster's k0sConfig"
+		upgrade   = "upgrade the cluster to k0s 1.36 or later (kube-router 2.9 or later)"
+	)
+	var remedy string
+	switch state {
+	case k0smotron.AdminAPINotOpen:
+		return nil
+	case k0smotron.AdminAPIOpenByFlag:
+		remedy = "remove gobgp-admin-address from kube-router's flags, usually in " + extraArgs
+	case k0smotron.AdminAPIOpenByDefault:
+		remedy = `add gobgp-admin-port: "0" to ` + extraArgs + ", or " + upgrade
+	case k0smotron.AdminAPIAlwaysOpen:
+		remedy = upgrade
+	}
+	return &Gap{
+		Reason: v1beta1.ReasonNoIsolation,
+		Cause:  "kube-router would open GoBGP's admin API to the LAN, where anyone could use it to change the host's routes",
+		Remedy: remedy + ", or set spec.hostNetworking to Dedicated",
+	}
+}
+
+// firewall returns a gap if the pods' firewall would not hold. err is nil or Forbidden. What the DaemonSets
+// show overrules the annotation.
+func firewall(sm *v1beta1.ScheduledMachine, network PodNetwork, err error) *Gap {
+	if !k0smotron.FiltersPods(sm) {
+		return nil
 	}
 	switch gap := network.gap(); {
 	case gap != nil, k0smotron.DeclaresRouter(sm):
@@ -158,9 +198,4 @@ func ForbiddenPolicies() *Gap {
 	}
 }
 
-func readFailure(err error) *Gap {
-	if !errors.Is(err, errReading) {
-		err = childcluster.Explain(err)
-	}
-	return &Gap{Cause: err.Error()}
-}
+func readFailure(err error) *Gap { return &Gap{Cause: childcluster.Explain(err).Error()} }

@@ -40,6 +40,7 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 	failed := apierrors.NewInternalError(errors.New("text of a tenant"))
 	complete, calico := Child{Router: k0smotron.RouterRunsNetwork}, Child{}
 	open := Child{Router: k0smotron.RouterRunsNetwork, PolicyErr: ErrNotEnforced}
+	openAPI := Child{Router: k0smotron.RouterRunsNetwork, AdminAPI: k0smotron.AdminAPIOpenByDefault}
 	for name, tt := range map[string]struct {
 		spec, declared string
 		child          Child
@@ -77,6 +78,18 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 		"a pool with None":                     {"hostIsolation: None, " + pool, "", Unread(failed), joins},
 		"a provisionJob":                       {"infrastructureSpec: {spec: {address: a, provisionJob: {}}}", "", complete, v1beta1.ReasonNoIsolation},
 		"another provider":                     {"infrastructureSpec: {kind: DockerMachine}", "", complete, v1beta1.ReasonNoIsolation},
+
+		"an open admin API":                      {"", "", openAPI, v1beta1.ReasonNoIsolation},
+		"an open admin API with Files":           {"hostIsolation: Files", "", openAPI, v1beta1.ReasonNoIsolation},
+		"an open admin API with Mounts":          {"hostIsolation: Mounts", "", openAPI, v1beta1.ReasonNoIsolation},
+		"an open admin API and a declaration":    {"", "ipv4", openAPI, v1beta1.ReasonNoIsolation},
+		"an open admin API with None":            {"hostIsolation: None", "", openAPI, joins},
+		"an open admin API with a dedicated IP":  {"hostNetworking: Dedicated", "", openAPI, joins},
+		"an open admin API in its own namespace": {ownNamespace, "", openAPI, joins},
+		"an open admin API on a server":          {server + "hostIsolation: Full", "", openAPI, joins},
+		"the version may not be read":            {"hostIsolation: Files", "", Child{RouterErr: forbidden}, joins},
+		"the version cannot be read":             {"hostIsolation: Files", "", Child{RouterErr: failed}, waits},
+		"only the version may be read":           {"hostIsolation: Files", "", Child{AdminAPI: openAPI.AdminAPI, RouterErr: forbidden}, v1beta1.ReasonNoIsolation},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gap := Check(machine(t, tt.spec, tt.declared), tt.child)
@@ -89,6 +102,17 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 			require.Equal(t, tt.want == waits, gap.Remedy == "")
 			require.NotContains(t, fmt.Sprint(gap), "text of a tenant")
 		})
+	}
+}
+
+func TestCheck_OffersOnlyRemediesThatCloseTheAdminAPI(t *testing.T) {
+	for state, want := range map[k0smotron.AdminAPI][]string{
+		k0smotron.AdminAPIAlwaysOpen:    {"k0s 1.36", "Dedicated"},
+		k0smotron.AdminAPIOpenByDefault: {"gobgp-admin-port", "k0s 1.36", "Dedicated"},
+		k0smotron.AdminAPIOpenByFlag:    {"gobgp-admin-address", "Dedicated"},
+	} {
+		gap := Check(machine(t, "", ""), Child{Router: k0smotron.RouterRunsNetwork, AdminAPI: state})
+		require.Equal(t, want, regexp.MustCompile(`gobgp-admin-\w+|k0s 1\.36|Dedicated`).FindAllString(gap.Remedy, -1))
 	}
 }
 

@@ -40,6 +40,7 @@ func TestCheck_ReportsWhatRuns(t *testing.T) {
 		{"aggregated API", aggregatedAPIFails},
 		{"the Secret of a RemoteMachine", remoteMachineKeepsItsSecret},
 		{"a second network plugin", secondPluginRuns},
+		{"an open admin API of GoBGP", adminAPIIsOpen},
 		{"unusable Secrets", secretsAreUnusable},
 		{"the child's manifests", childLacksItsManifests},
 		{"server certificate", serverCertificateHasExpired},

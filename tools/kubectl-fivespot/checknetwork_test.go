@@ -65,3 +65,20 @@ func secondPluginRuns(t *testing.T, i *installation) {
 	i.finds(t, `error firewall: cannot join: .* only network plugin, but the cluster has Flannel \(flannel/net\) \[ws-1 ws-2\] => set spec.hostNetworking .*`)
 	remove(t, i.ChildAdmin, flannel)
 }
+
+func adminAPIIsOpen(t *testing.T, i *installation) {
+	const (
+		finding   = `error firewall: cannot join: kube-router would open GoBGP's admin API .* \[ws-1 ws-2\] => `
+		setImage  = "-n kube-system set image daemonset/kube-router kube-router="
+		isolation = `-n team-a patch sm ws-1 ws-2 --type=merge -p {"spec":{"hostIsolation":%s}}`
+	)
+	kubectl(t, i.Child, setImage+"quay.io/k0sproject/kube-router:v2.5.0-iptables1.8.11-0")
+	i.finds(t, finding+`upgrade the cluster to k0s 1.36 .*`)
+
+	kubectl(t, i.Child, setImage+"quay.io/k0sproject/kube-router:v2.7.1-iptables1.8.11-0")
+	kubectl(t, i.Management, fmt.Sprintf(isolation, `"Files"`))
+	i.finds(t, finding+`add gobgp-admin-port: "0" to .*`)
+
+	kubectl(t, i.Management, fmt.Sprintf(isolation, "null"))
+	kubectl(t, i.Child, setImage+"none")
+}

@@ -30,7 +30,7 @@ func isolation(sm *machine) []Finding {
 
 // podNetwork names the machines that the cluster's network plugin keeps out, also outside their schedule.
 func (c *Checker) podNetwork(ctx context.Context, child cluster, machines []*machine) (found []Finding) {
-	if !slices.ContainsFunc(machines, k0smotron.FiltersPods) {
+	if !slices.ContainsFunc(machines, protection.DependsOnNetwork) {
 		return nil
 	}
 	network, err := protection.ReadNetwork(ctx, child)
