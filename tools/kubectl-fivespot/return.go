@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -188,8 +189,7 @@ func (p *plugin) release(ctx context.Context, m machines, sm *v1beta1.ScheduledM
 		}
 		err = m.Patch(ctx, sm, client.RawPatch(types.MergePatchType, patch))
 		if err == nil {
-			_, when := joins(sm, p.now(), p.now())
-			done.Returned, done.Message = true, "returned; joins "+when
+			done.Returned, done.Message = true, "returned; joins "+joinsAfterRelease(sm, p.now())
 			return done, nil
 		}
 		if !apierrors.IsConflict(err) {
@@ -199,6 +199,29 @@ func (p *plugin) release(ctx context.Context, m machines, sm *v1beta1.ScheduledM
 			return done, err
 		}
 	}
+}
+
+// joinsAfterRelease returns when a released machine joins. Only the host knows whether the cause of the
+// reclaim is gone, so with an open schedule it names the condition instead of a time.
+func joinsAfterRelease(sm *v1beta1.ScheduledMachine, now time.Time) string {
+	at, when := joins(sm, now, now)
+	switch {
+	case at == nil || at.After(now):
+		return when
+	case strings.HasPrefix(sm.Status.Reclaim.Reason, "keep:"):
+		return "as soon as " + reclaim.KeepPath + " is deleted from the host"
+	case len(sm.Spec.KillIfCommands) == 0:
+		return when
+	}
+	when = "as soon as no program of spec.killIfCommands runs"
+	program := reclaim.MatchedProgram(sm.Status.Reclaim.Reason)
+	if slices.Contains(reclaim.ConfigFor(sm.Spec.KillIfCommands).Entries(), program) {
+		when += fmt.Sprintf(", such as %q", program)
+	}
+	if sm.Spec.LendWhileLocked {
+		when += ", or the screen is locked"
+	}
+	return when
 }
 
 // releasePatch releases a machine, and enables its schedule if the controller disabled it for this

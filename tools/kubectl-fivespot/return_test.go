@@ -46,6 +46,28 @@ func TestReturn_IgnoresAfterReclaim(t *testing.T) {
 	}
 }
 
+func TestReturn_SaysWhatTheJoinWaitsFor(t *testing.T) {
+	const noProgram = "as soon as no program of spec.killIfCommands runs"
+	for name, tt := range map[string]struct {
+		reason, hours string
+		programs      []string
+		whileLocked   bool
+		want          string
+	}{
+		"a listed program":  {"process-match: java", "0-23", []string{"idea", "comm:java"}, false, noProgram + `, such as "java"`},
+		"no longer listed":  {"process-match: java", "0-23", []string{"idea"}, false, noProgram},
+		"lendWhileLocked":   {"I need it", "0-23", []string{"idea"}, true, noProgram + ", or the screen is locked"},
+		"an opt-out":        {"keep: /etc/5spot/keep exists", "0-23", []string{"idea"}, false, "as soon as /etc/5spot/keep is deleted from the host"},
+		"an empty list":     {"process-match: java", "0-23", nil, false, "now"},
+		"a closed schedule": {"process-match: java", "19-6", []string{"java"}, false, "2026-12-17 19:00"},
+	} {
+		api := newAPI(machine("ws-1", reclaimed(noon, tt.reason), func(sm *v1beta1.ScheduledMachine) {
+			sm.Spec.Schedule.HoursOfDay, sm.Spec.KillIfCommands, sm.Spec.LendWhileLocked = []string{tt.hours}, tt.programs, tt.whileLocked
+		}))
+		require.Equal(t, "returned; joins "+tt.want, decode[[]result](t, api, "return", "ws-1")[0].Message, name)
+	}
+}
+
 func TestReturn_SelectsMachines(t *testing.T) {
 	for name, tt := range map[string]struct {
 		args []string

@@ -62,7 +62,7 @@ func TestCommands_OnAPIServer(t *testing.T) {
 
 	out, err = s.run(t, "return", "-n=team-a", "ws-1")
 	require.NoError(t, err)
-	require.Contains(t, out, "returned; joins now")
+	require.Contains(t, out, "returned; joins as soon as no program of spec.killIfCommands runs")
 	sm := s.stored(t, "team-a")
 	require.Equal(t, "r-1", sm.Annotations[v1beta1.ReleaseAnnotation])
 	require.True(t, sm.Spec.IsEnabled())
