@@ -42,12 +42,14 @@ func TestBootstrap_RunsTheJoinCommandFirst(t *testing.T) {
 		spec := bootstrap.Object["spec"].(map[string]any)
 		require.Equal(t, []any{hostscripts.JoinCommand, "mine", hostscripts.DownloadCommand}, spec[field])
 		files := spec["files"].([]any)
-		require.Equal(t, map[string]any{"path": "/run/5spot-join/file-1", "content": "x"}, files[len(files)-1])
+		require.Equal(t, map[string]any{"path": "/run/5spot-join/file-1", "content": "x", "permissions": "0600"}, files[len(files)-1])
 		require.Equal(t, map[string]any{"path": "/run/5spot-join/data", "permissions": "0700", "content": `machine ws-1
 cluster team-a/child
 token /etc/k0s.token
 file /var/lib/k0s/images/a.tar
+mode-1 0644
 uploaded /etc/k0smotron/k0s_install.sh
+uploaded /etc/k0smotron/bootstrap.sh
 uploaded /etc/haproxy/certs/ca.crt
 uploaded /etc/haproxy/certs/server.crt
 uploaded /etc/haproxy/certs/server.key

@@ -22,7 +22,7 @@ func Bootstrap(sm *v1beta1.ScheduledMachine) (*unstructured.Unstructured, error)
 
 // BootstrapWith is Bootstrap for a host whose checks are adapted to its cluster.
 func BootstrapWith(sm *v1beta1.ScheduledMachine, checks k0smotron.Checks) (*unstructured.Unstructured, error) {
-	if err := cmp.Or(k0smotron.ValidateNetworking(sm), k0smotron.ValidateArguments(sm)); err != nil {
+	if err := cmp.Or(k0smotron.ValidateNetworking(sm), k0smotron.ValidateArguments(sm), k0smotron.ValidateFiles(sm)); err != nil {
 		return nil, err
 	}
 	object, err := provided(sm, sm.Spec.BootstrapSpec, "spec.bootstrapSpec")

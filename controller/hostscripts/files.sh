@@ -11,6 +11,8 @@ SHARED_DIRECTORIES='/var/lib/kubelet /etc/k0s/containerd.d /etc/k0s /etc/cni/net
   /opt/containerd/bin /opt/containerd/lib /opt/containerd /run/containerd/runc/k8s.io /run/containerd/runc /run/containerd
   /run/netns /run/nri /run/media /media
   /usr/libexec /etc/5spot /var/lib/5spot-reclaim-agent /etc/systemd/system/k0sworker.service.d'
+# certs has the files of k0smotron's proxy; see ingress.sh.
+certs=$root/etc/haproxy/certs
 
 # taken_by_reset prints the files that k0s reset may delete although the host has them before the join.
 taken_by_reset() {
@@ -197,6 +199,25 @@ is_new() {
   [ $found = 1 ]
 }
 
+# is_new_directory PATH reports whether k0smotron or the join has created a directory.
+is_new_directory() { grep -qxF "directory $1" "$record/uploads"; }
+
+# remove_proxy_copy removes the copy of the key that k0smotron makes for its proxy, and undoes
+# redirect_proxy_copy. It can run twice.
+remove_proxy_copy() {
+  if [ -d "$certs/.5spot" ]; then
+    if [ "$(readlink "$certs/server.pem")" = .5spot/server.pem ]; then
+      rm -f "$certs/server.pem"
+    fi
+    if is_there "$(aside "$certs/server.pem")" && ! is_there "$certs/server.pem"; then
+      mv "$(aside "$certs/server.pem")" "$certs/server.pem"
+    fi
+    rm -rf "$certs/.5spot"
+  elif is_new_directory /etc/haproxy/certs && grep -q ' /etc/haproxy/certs/server.key$' "$record/uploads"; then
+    rm -f "$certs/server.pem"
+  fi
+}
+
 # remove_token removes the join token once. A later file at that path belongs to the next join.
 remove_token() {
   token=$(recorded token)
@@ -306,10 +327,7 @@ restore_files() {
   unrestored=$(restore_all)
   # An installer that is killed at its start leaves this, and no agent that could uninstall it.
   rm -f "$root/var/lib/5spot-reclaim-agent/servers"
-  # k0smotron derives this file from a key that it uploads for a control plane behind an ingress.
-  if grep -q ' /etc/haproxy/certs/server.key$' "$record/uploads"; then
-    rm -f "$root/etc/haproxy/certs/server.pem"
-  fi
+  remove_proxy_copy
   sort -r -k 2 "$record/uploads" | remove_uploads # a directory follows its content
   remove_new rmdir $SHARED_DIRECTORIES
 }

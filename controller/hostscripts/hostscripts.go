@@ -41,7 +41,7 @@ const JoinCommand = "sh " + directory + "/join.sh"
 // directory is on a tmpfs, so that nothing remains on the disk of a machine that never joined.
 const directory = "/run/5spot-join"
 
-// mode is the mode of the files, and of the directory, which k0smotron creates with the same mode.
+// mode is the mode of the files. k0smotron 2.1.0 also gives it to their directory.
 const mode = "0700"
 
 // Values for the kubelet's arguments that depend on the host. JoinCommand writes them, and the shell
@@ -76,6 +76,8 @@ type Join struct {
 	Files []string
 	// Secrets are those of Files that come from a Secret and have no permissions. New ones get mode 0600.
 	Secrets []string
+	// Modes and Owners are the permissions and owners that Files get on the host, by StagedPath.
+	Modes, Owners map[string]string
 	// Uploaded are k0smotron's own files, which it may write before JoinCommand, and Created those that
 	// it may write afterwards. The clean-up removes those that the host did not have before.
 	Uploaded, Created []string
@@ -161,6 +163,10 @@ func data(join Join, config reclaim.Config) string {
 	write("token", join.Token)
 	write("file", join.Files...)
 	write("secret", secretNumbers(join)...)
+	for i := range join.Files {
+		write("mode-"+strconv.Itoa(i+1), join.Modes[StagedPath(i)])
+		write("user-"+strconv.Itoa(i+1), join.Owners[StagedPath(i)])
+	}
 	write("uploaded", join.Uploaded...)
 	write("created", join.Created...)
 	write("overwritten", join.Overwritten)

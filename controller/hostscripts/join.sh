@@ -17,6 +17,13 @@ PORT_IN_USE=108 OTHER_K0S=109 OTHER_KUBELET=110 FOREIGN_FILES=111 RESERVE_TOO_LA
 NO_MOUNT_NAMESPACE=113 PATH_HIDDEN=114 NO_NFTABLES=115 WRITE_FAILED=116 RESET_FAILED=117
 TOOL_MISSING=118 FIREWALL_UNLISTED=119
 here=${0%/*} root=${1-}
+# k0smotron retries without a pause whenever the stderr of a failed attempt changes. So only the text of a
+# refusal goes there, through descriptor 3. It must not have a PID, a time or a measured figure.
+exec 3>&2
+case ${2-} in
+  '') exec 2>&1 ;;
+  check-programs) exec 2>/dev/null ;;
+esac
 . "$here/clean.sh"
 . "$here/programs.sh"
 
@@ -34,16 +41,17 @@ say() {
 refuse() {
   status=$1
   shift
-  say "This machine does not join its cluster: $*"
+  say "This machine does not join its cluster: $*" 2>&3
   exit "$status"
 }
 
-# repeat_failure exits with the status of a recent failure in start.sh. k0smotron tries again at
+# repeat_failure exits with the status and text of a recent failure in start.sh. k0smotron tries again at
 # once, and each attempt would download k0s.
 repeat_failure() {
   { read -r status failed_at <"$root/run/5spot-join-failed"; } 2>/dev/null || return 0
   age=$(($(date +%s) - failed_at))
   if [ $age -ge 0 ] && [ $age -lt 90 ]; then
+    sed 1d "$root/run/5spot-join-failed" >&3
     exit "$status"
   fi
   rm -f "$root/run/5spot-join-failed"
@@ -61,7 +69,7 @@ check_owner() {
     return 0
   fi
   # The check runs in its own process, because reading the arguments of a process can block.
-  timeout -s KILL 60 sh "$0" "$root" check-programs </dev/null
+  timeout -s KILL 60 sh "$0" "$root" check-programs </dev/null 2>&3
   status=$?
   if [ $status = $PROGRAM_RUNS ]; then
     explain_desk
@@ -91,6 +99,7 @@ fi
 . "$here/resources.sh"
 . "$here/record.sh"
 . "$here/place.sh"
+. "$here/ingress.sh"
 . "$here/prepare.sh"
 trap withdraw EXIT
 for tool in sed tr readlink timeout awk grep xargs find sort; do
@@ -102,6 +111,7 @@ machine=$(values machine) cluster=$(values cluster)
 if [ -z "$machine" ]; then
   refuse $UNCHECKED "$here/data cannot be read"
 fi
+close_proxy_key
 repeat_failure
 reset_left_over
 ancestors

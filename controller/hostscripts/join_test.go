@@ -59,7 +59,7 @@ func TestJoin_ExitStatusIsCauseOfRefusal(t *testing.T) {
 		}{
 			"nothing": {func(*host) {}, 0, ""},
 			"a listed program": {func(h *host) { h.runs(t, "idea", "/opt/idea/bin/idea") },
-				StatusProgramRuns, "idea runs (process 9004711)"},
+				StatusProgramRuns, "idea runs\n"},
 			"the owner's file": {func(h *host) { h.write(t, "etc/5spot/keep", "") },
 				StatusKept, "/etc/5spot/keep exists"},
 			"no /proc": {func(h *host) { require.NoError(t, os.RemoveAll(filepath.Join(h.root, "proc"))) },

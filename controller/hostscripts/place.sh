@@ -71,7 +71,7 @@ create_directories() {
   return 0
 }
 
-# place SOURCE PATH CHECKSUM only renames an earlier file or link, which so keeps its owner and attributes.
+# place SOURCE PATH CHECKSUM [OWNER] only renames an earlier file or link, which so keeps its attributes.
 # The content and a line "old|new CHECKSUM PATH" in the list "replaced" are on the disk before that.
 place() {
   target=$root$2 original=$(aside "$root$2") mode=0$(stat -Lc %a "$1") user='' age=new
@@ -82,7 +82,7 @@ place() {
   fi
   if is_regular_file "$target" && [ "$3" != unknown ]; then # k0s stays root's
     mode=$(narrowed_mode "$mode" "$target")
-    if ! is_public "$2"; then
+    if [ -z "${4-}" ] && ! is_public "$2"; then
       user=$(stat -c %u:%g "$target")
     fi
   fi
@@ -92,6 +92,10 @@ place() {
   create_directories "$2" || return 1
   open_directories "$2" $((0$mode & 044))
   install -m "$mode" ${user:+-o "${user%:*}" -g "${user#*:}"} "$1" "$original-new" || return 1
+  if [ -n "${4-}" ]; then
+    open_directories "$2" 044 # they do not belong to that owner
+    chown -h -- "$4" "$original-new" || return 1
+  fi
   flush "$original-new"
   if [ $age = old ]; then
     mv "$target" "$original" || return 1
@@ -102,7 +106,7 @@ place() {
 # open_directories PATH BITS lets those with these read bits also enter the new directories of a path.
 open_directories() {
   directory=${1%/*}
-  while grep -qxF "directory $directory" "$record/uploads"; do
+  while is_new_directory "$directory"; do
     bits=0$(stat -c %a "$root$directory")
     chmod "$(printf %o $((bits | $2 | $2 >> 2)))" "$root$directory"
     directory=${directory%/*}
@@ -125,17 +129,34 @@ needs_private_mode() {
   ! is_there "$root$2" || is_public "$2"
 }
 
+# check_file_owners refuses if the host does not know the owner of one of the user's files. chown is the
+# only portable test, so it is tried on the empty file-0.
+check_file_owners() {
+  values 'user-[0-9]*' | while IFS= read -r name; do
+    : >"$here/file-0"
+    if ! chown -- "$name" "$here/file-0"; then
+      refuse "$WRITE_FAILED" "it has no user or group for the owner $name in spec.bootstrapSpec.spec.files"
+    fi
+  done || exit
+  rm -f "$here/file-0"
+}
+
 # place_files leaves the path at which it fails in file. The download overwrites only a copy of the
 # host's own k0s, which the join uses if the download server does not answer.
 place_files() {
   staged=$root/run/5spot-join/file
+  chmod 700 "${staged%/*}" || return 1 # before the uploads get their own modes
   : >"$record/replaced"
   for number in $(user_files | awk '{ print NR }'); do
     file=$(user_files | sed -n "${number}p")
+    mode=$(values "mode-$number")
     if needs_private_mode "$number" "$file"; then
-      chmod 600 "$staged-$number" || return 1
+      mode=600
     fi
-    place "$staged-$number" "$file" "$(cksum <"$staged-$number" | tr ' ' -)" || return 1
+    if [ -n "$mode" ]; then
+      chmod "$mode" "$staged-$number" || return 1
+    fi
+    place "$staged-$number" "$file" "$(cksum <"$staged-$number" | tr ' ' -)" "$(values "user-$number")" || return 1
   done
   file=$(values overwritten)
   if [ -f "$root$file" ]; then

@@ -120,10 +120,12 @@ prepare_host() {
   check_host
   reserve_memory
   check_isolation
+  check_file_owners
   if ! write_record; then
     rm -rf "$record"
     refuse "$WRITE_FAILED" "$record cannot be written"
   fi
+  shield_proxy_copy || undo "$WRITE_FAILED" "the key of k0smotron's proxy cannot be protected in $certs; make it writable, and move any .server.pem.5spot back"
   eviction_flags >"$here/eviction-flags" # first, because the df of BusyBox fails on a subvolume
   create_subvolumes
   note_nested_subvolumes

@@ -223,8 +223,8 @@ of_cluster() (
 print_cgroup() { printf ':/%s\n' "${1#"$top"}" | tr -s /; }
 
 # refuse_program ENTRY PID prints the reason for a reclaim request, and exits with PROGRAM_RUNS. The
-# name of the process goes to the journal only: it may be a program that is not listed, which the
-# cluster must not learn about. Arguments are never logged, because they may contain secrets.
+# process goes to the journal only: its PID changes, and it may be a program that is not listed, which
+# the cluster must not learn about. Arguments are never logged, because they may contain secrets.
 refuse_program() {
   case $1 in
     "argv "*) part=arguments cause="a program whose arguments contain ${1#* }" ;;
@@ -232,7 +232,7 @@ refuse_program() {
   esac
   say "Process $2 ($comm) matches \"${1#* }\" of spec.killIfCommands by its $part" 2>/dev/null
   printf 'process-match: %s\n' "${1#* }"
-  refuse "$PROGRAM_RUNS" "$cause runs (process $2)"
+  refuse "$PROGRAM_RUNS" "$cause runs"
 }
 
 # check_programs exits with PROGRAM_RUNS if a process of the owner matches an entry.

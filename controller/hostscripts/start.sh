@@ -14,18 +14,19 @@ NO_DOWNLOAD=80 K0S_EXITS=81 CGROUP_V1=82 NO_API_SERVER=83 NO_ADDRESS=84
 # Seconds in which k0s gets its credential or exits. After them, only the network is checked.
 START_LIMIT=15
 here=${0%/*} root=${2-}
+exec 3>&2 2>&1 # only the text of a failure goes to stderr; see join.sh
 . "$here/clean.sh"
 . "$here/files.sh"
 machine=$(recorded machine)
 
-# fail STATUS TEXT stores the status, which join.sh repeats for a while unless it can check the cause.
+# fail STATUS TEXT stores both, which join.sh repeats for a while unless it can check the cause.
 fail() {
   { logger -t 5spot-join -- "The join has failed: $2"; } 2>/dev/null
-  printf '%s\n' "$2" >&2
+  printf '%s\n' "$2" >&3
   clean_up
   rm -rf "$root/run/5spot-join"
   if [ "$1" -ge $NO_DOWNLOAD ]; then
-    echo "$1 $(date +%s)" >"$root/run/5spot-join-failed"
+    printf '%s\n' "$1 $(date +%s)" "$2" >"$root/run/5spot-join-failed"
   fi
   exit "$1"
 }
@@ -47,7 +48,7 @@ is_unreachable() {
 } </dev/null
 
 check_address() {
-  cause=$(sh "$here/dedicated.sh" try) || fail $? "$cause"
+  cause=$(sh "$here/dedicated.sh" try 3>&-) || fail $? "$cause"
 }
 
 # check_download takes seconds where k0smotron's curl would try for a quarter of an hour. A host that

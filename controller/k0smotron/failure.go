@@ -20,6 +20,8 @@ const (
 	messageDelay = 10 * time.Second
 	// conditionPrefix begins a failure message that is the text of the condition.
 	conditionPrefix = "BootstrapExecSucceeded is False: "
+	// exitedWith precedes the exit status of a command in a failure message.
+	exitedWith = "Process exited with status "
 )
 
 // FailureMessage returns k0smotron's message about the last failed attempt to join the host of a
@@ -53,16 +55,19 @@ func conditionFailure(remoteMachine *unstructured.Unstructured, now time.Time) s
 
 // exitStatus returns the status of the command in a failure message, or 0.
 func exitStatus(failureMessage string) int {
-	_, after, _ := strings.Cut(failureMessage, "Process exited with status ")
+	_, after, _ := strings.Cut(failureMessage, exitedWith)
 	status, _ := strconv.Atoi(after[:len(after)-len(strings.TrimLeft(after, "0123456789"))]) // 0 without digits
 	return status
 }
 
 // ExplainFailure returns the likely cause of a failed join and the next command, from the failure
-// message of its RemoteMachine. That message names neither the command nor its output. None of it is
-// copied, because it changes with each attempt.
+// message of its RemoteMachine. That message does not name the command. None of it is copied, because
+// it can have text from the host, and change with each attempt.
 func ExplainFailure(namespace, failureMessage string) string {
 	const withoutInternet = "If the host has no Internet access, set downloadURL or preInstalledK0s in spec.bootstrapSpec.spec"
+	if cause := explainInvalidFile(failureMessage); cause != "" {
+		return cause
+	}
 	status := exitStatus(failureMessage)
 	if cause := explainAddress(namespace, status); cause != "" {
 		return "The Node gets no dedicated IP: " + cause

@@ -85,6 +85,7 @@ func addJoinCommand(sm *v1beta1.ScheduledMachine, bootstrap *unstructured.Unstru
 	join.SkippedChecks = slices.Concat(checks.Skipped, firewallsNamedIn(spec[before], spec[after]))
 	join.PodNetwork, join.NodeIPs = checks.PodNetwork, nodeIPs(spec, spec[before], spec[after])
 	join.Files, join.Secrets = stageFiles(spec)
+	join.Modes, join.Owners = closeUploads(spec)
 	addKubeletFlags(spec, join)
 	addNetworkLabels(sm, bootstrap)
 	var files []any

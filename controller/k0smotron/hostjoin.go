@@ -22,7 +22,6 @@ func joinOf(sm *v1beta1.ScheduledMachine, bootstrap map[string]any) hostscripts.
 	ownCgroups := strings.Contains(flags, "--cgroup-root=") || strings.Contains(flags, "--cgroups-per-qos=false")
 	remote := specOf(sm.Spec.InfrastructureSpec)
 	agentCheck, _ := sm.AgentCheck()
-	const ingress = "/etc/haproxy/certs/" // for a control plane behind an ingress
 	join := hostscripts.Join{
 		Machine:         sm.Name,
 		Cluster:         clusterOf(sm),
@@ -31,7 +30,7 @@ func joinOf(sm *v1beta1.ScheduledMachine, bootstrap map[string]any) hostscripts.
 		KillIfCommands:  sm.Spec.KillIfCommands,
 		LendWhileLocked: sm.Spec.LendWhileLocked,
 		Token:           fileIn(bootstrap["workingDir"], "/etc", "k0s.token"),
-		Uploaded:        []string{fileIn(remote["workingDir"], "/etc/k0smotron", "k0s_install.sh"), ingress + "ca.crt", ingress + "server.crt", ingress + "server.key"},
+		Uploaded:        ownUploads(remote),
 		Idle:            sm.Spec.HostPriority != v1beta1.HostPriorityNormal && !ownCgroups,
 		MemoryReserve:   sm.Spec.MemoryReserve,
 		Isolation:       string(sm.Spec.Isolation()),
@@ -55,6 +54,14 @@ func joinOf(sm *v1beta1.ScheduledMachine, bootstrap map[string]any) hostscripts.
 		}
 	}
 	return join
+}
+
+// ownUploads returns the files that k0smotron may upload besides the token and the user's files: the
+// script of commandsAsScript, which 2.2.0 has renamed, and those for a control plane behind an ingress.
+func ownUploads(remote map[string]any) []string {
+	const certs = "/etc/haproxy/certs/"
+	script := func(name string) string { return fileIn(remote["workingDir"], "/etc/k0smotron", name) }
+	return []string{script("k0s_install.sh"), script("bootstrap.sh"), certs + "ca.crt", certs + "server.crt", certs + "server.key"}
 }
 
 func clusterOf(sm *v1beta1.ScheduledMachine) string { return sm.Namespace + "/" + sm.Spec.ClusterName }
@@ -105,34 +112,6 @@ func directoriesOf(arguments string) []string {
 func fileIn(directory any, byDefault, name string) string {
 	given, _ := directory.(string)
 	return path.Join(cmp.Or(given, byDefault), name)
-}
-
-// stageFiles redirects the uploads of the user's files to hostscripts.StagedPath, and returns their
-// own paths, and among them the Secrets without permissions. Of several files with one path, the last
-// one wins, as in k0smotron.
-func stageFiles(bootstrap map[string]any) (paths, secrets []string) {
-	files, _ := listOf(bootstrap, "files")
-	for _, entry := range files {
-		file, _ := entry.(map[string]any)
-		name, _ := file["path"].(string)
-		if name == "" || strings.ContainsAny(name, "\n\x00") {
-			continue
-		}
-		if name = path.Clean(name); !slices.Contains(paths, name) {
-			paths = append(paths, name)
-		}
-		file["path"] = hostscripts.StagedPath(slices.Index(paths, name))
-		if isSecretWithoutPermissions(file) {
-			secrets = append(secrets, name)
-		}
-	}
-	return paths, secrets
-}
-
-func isSecretWithoutPermissions(file map[string]any) bool {
-	source, _ := file["contentFrom"].(map[string]any)
-	permissions, _ := file["permissions"].(string)
-	return source["secretRef"] != nil && permissions == ""
 }
 
 // addKubeletFlags merges the flags for priority, memory, disk and DNS with the user's into one argument.

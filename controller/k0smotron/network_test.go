@@ -95,7 +95,7 @@ func TestPastedScript_ReachesHostUnchanged(t *testing.T) {
 	for i, entry := range given["files"].([]any) {
 		file := entry.(map[string]any)
 		require.Contains(t, fmt.Sprint(spec["files"]), "\nfile "+file["path"].(string)+"\n")
-		file["path"] = hostscripts.StagedPath(i)
+		file["path"], file["permissions"] = hostscripts.StagedPath(i), "0600"
 		require.Contains(t, spec["files"], file)
 	}
 	require.Equal(t, []any{hostscripts.JoinCommand, given["preK0sCommands"].([]any)[0], hostscripts.DownloadCommand}, spec["preK0sCommands"])

@@ -99,7 +99,7 @@ func otherRefusals() map[JoinRefusalReason]refusal {
 		NoNftables: {hostscripts.StatusNoNftables, "spec.hostIsolation Full needs the program nft and Linux 5.5 or later on the host. " +
 			"Install them, or lower spec.hostIsolation to Files"},
 		WriteFailed: {hostscripts.StatusWriteFailed, "The join cannot install its files on the host, or restore those of the last loan. " +
-			"Make /etc and /var/lib writable, or correct the path in spec.bootstrapSpec.spec.files. " +
+			"Make /etc and /var/lib writable, or correct the path or owner in spec.bootstrapSpec.spec.files. " +
 			"If a file .NAME.5spot is left beside that path, it is the owner's original: ask the owner to move it back" + seeJournal},
 		ResetFailed: {hostscripts.StatusResetFailed, "The k0s of an earlier loan cannot be removed from the host" + seeJournal},
 		ToolMissing: {hostscripts.StatusToolMissing, "The host lacks a standard program that the join needs. Install that program" + seeJournal},
@@ -116,7 +116,8 @@ func otherRefusals() map[JoinRefusalReason]refusal {
 // refused is false for any other failure. A user's command that exits with the same status counts
 // as a refusal. So does a condition without an exit status, because it may hide the owner's refusal.
 func JoinRefusal(failureMessage string) (reason JoinRefusalReason, refused bool) {
-	if strings.Contains(failureMessage, "failed to upload file") {
+	step, _, _ := strings.Cut(failureMessage, exitedWith) // the host's stderr follows
+	if strings.Contains(step, "failed to upload file") && explainInvalidFile(failureMessage) == "" {
 		return HostNotWritable, true
 	}
 	status := exitStatus(failureMessage)

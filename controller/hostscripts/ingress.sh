@@ -1,0 +1,51 @@
+# shellcheck shell=sh disable=SC2154
+# The functions of join.sh that keep local users from the private key of k0smotron's proxy. For a control
+# plane with spec.ingress, k0smotron uploads server.key, and after the download of k0s writes a copy to
+# server.pem with mode 666. The proxy's pod mounts their directory. files.sh removes the copy.
+
+# PROXY_GROUP is the group of the user in the image haproxy.
+PROXY_GROUP=99
+
+# has_proxy_key reports whether k0smotron has written server.key in this attempt, which begins with the
+# token. An older file is the owner's.
+has_proxy_key() {
+  [ -f "$certs/server.key" ] || return 1
+  [ -z "$(find "$root$(values token)" -newer "$certs/server.key")" ]
+}
+
+# close_proxy_key corrects the mode of the upload. It is 0644 before k0smotron 2.2, and a file that existed
+# keeps its mode.
+close_proxy_key() {
+  if has_proxy_key; then
+    chmod 600 "$certs/server.key"
+  fi
+}
+
+# redirect_proxy_copy makes server.pem a link into a directory that only the proxy can enter. k0smotron's
+# commands follow the link. It only renames a server.pem of the owner.
+redirect_proxy_copy() {
+  original=$(aside "$certs/server.pem")
+  if is_there "$original"; then
+    return 1
+  fi
+  install -d -m 750 -g $PROXY_GROUP "$certs/.5spot" || return 1
+  flush "$certs"
+  if is_there "$certs/server.pem"; then
+    mv "$certs/server.pem" "$original" || return 1
+  fi
+  ln -s .5spot/server.pem "$certs/server.pem"
+}
+
+# shield_proxy_copy closes a directory on the way to server.pem before that file exists. It changes no
+# directory of the owner. The mount of the pod bypasses /etc/haproxy.
+shield_proxy_copy() {
+  if ! has_proxy_key; then
+    return 0
+  elif is_new_directory /etc/haproxy; then
+    chmod 700 "$root/etc/haproxy"
+  elif is_new_directory /etc/haproxy/certs; then
+    install -d -m 750 -g $PROXY_GROUP "$certs"
+  else
+    redirect_proxy_copy
+  fi
+}
