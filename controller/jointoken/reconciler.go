@@ -31,7 +31,8 @@ const (
 	// olderNodeDelay is how long a token stays valid if the Node is older than the Machine. Cluster API
 	// maps such a Node before the host has used the token.
 	olderNodeDelay = 5 * time.Minute
-	// lifetime is the time after which a token of k0smotron expires.
+	// lifetime is how long a token is valid after its creation or its last renewal. k0smotron 2.3
+	// renews it until the Machine has a Node or is gone.
 	lifetime = 24 * time.Hour
 )
 
@@ -48,10 +49,12 @@ type Reconciler struct {
 }
 
 type token struct {
-	id              string
-	machine         types.UID
-	cluster         childcluster.ClusterKey
-	expires, mapped time.Time
+	id      string
+	machine types.UID
+	cluster childcluster.ClusterKey
+	mapped  time.Time
+	// due is when the token was first found to be no longer needed.
+	due             time.Time
 	revoked, logged bool
 }
 
@@ -93,7 +96,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (resul
 			continue
 		}
 		if machine == nil || t.precedes(current) || r.used(ctx, machine, t) {
-			t.revoked = r.Now().After(t.expires) || r.revoke(ctx, t)
+			if t.due.IsZero() {
+				t.due = r.Now()
+			}
+			t.revoked = r.revoke(ctx, t) || r.Now().Sub(t.due) > lifetime
 		}
 		if !t.revoked {
 			result.RequeueAfter = retryInterval
@@ -130,9 +136,7 @@ func (r *Reconciler) read(ctx context.Context, name types.NamespacedName) (*unst
 	if err := errors.Join(r.Client.Get(ctx, name, sm), r.Client.Get(ctx, name, data)); err != nil || !capi.OwnedBy(machine, sm) {
 		return nil, token{}, client.IgnoreNotFound(err)
 	}
-	return machine, token{
-		id: data.Annotations[idAnnotation], machine: machine.GetUID(), cluster: childcluster.Key(sm), expires: r.Now().Add(lifetime),
-	}, nil
+	return machine, token{id: data.Annotations[idAnnotation], machine: machine.GetUID(), cluster: childcluster.Key(sm)}, nil
 }
 
 // used reports whether the host no longer needs the token. A Node alone is not enough: k0smotron

@@ -59,6 +59,7 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		"an older Node":                  {mapped: true, nodeAge: time.Hour},
 		"an older Node, later":           {mapped: true, nodeAge: time.Hour, wait: olderNodeDelay, revoked: true},
 		"deleted without a join":         {deleted: true, revoked: true},
+		"renewed, and then deleted":      {deleted: true, wait: 60 * time.Hour, revoked: true},
 		"data written twice":             {rewritten: true},
 		"data written twice, registered": {rewritten: true, mapped: true, revoked: true},
 		"the data of the next Machine":   {rewritten: true, replaced: true, revoked: true},
@@ -95,6 +96,25 @@ func TestReconcile_RevokesTokenThatIsNoLongerNeeded(t *testing.T) {
 		require.Equal(t, !test.revoked || test.replaced, requeues(), name)
 		require.Equal(t, test.revoked, child.Get(t.Context(), client.ObjectKeyFromObject(secret), secret) != nil, name)
 	}
+}
+
+func TestReconcile_RetriesUntilARenewedTokenHasExpired(t *testing.T) {
+	now, sm := time.Now(), &v1beta1.ScheduledMachine{Namespace: "team-a", Name: "ws-1", UID: "1"}
+	sm.Spec.BootstrapSpec.Kind = "K0sWorkerConfig"
+	machine := capi.Machine(sm)
+	management := apiserver.With(sm, machine, cached(t, "abc123.0123456789abcdef"))
+	r := &Reconciler{Client: management, Children: childcluster.NewFake().Cache, Now: func() time.Time { return now }}
+	requeuesAfter := func(wait time.Duration) bool {
+		now = now.Add(wait)
+		result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(sm)})
+		require.NoError(t, err)
+		return result.RequeueAfter > 0
+	}
+	require.True(t, requeuesAfter(0))
+	require.NoError(t, management.Delete(t.Context(), machine))
+	require.True(t, requeuesAfter(60*time.Hour), "the child cluster is not connected")
+	require.True(t, requeuesAfter(lifetime))
+	require.False(t, requeuesAfter(time.Second))
 }
 
 func TestReconcile_FollowsACorrectedKubeconfig(t *testing.T) {

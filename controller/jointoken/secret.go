@@ -1,5 +1,5 @@
 // Package jointoken revokes the join token of a Machine when it is no longer needed. k0smotron lets a
-// token live for 24 hours, and k0s gives its holder the credential of any Node.
+// token live for 24 hours or more, and k0s gives its holder the credential of any Node.
 package jointoken
 
 import (
