@@ -31,13 +31,14 @@ func TestManual_NewVersionsApplyToTheNextMachine(t *testing.T) {
 	before := uids()
 
 	upgrade := documented(t, "guides/k0s.md", "Upgrade the child cluster's k0s")
-	sh(t, strings.ReplaceAll(upgrade, "v1.37.2", "v1.31.1")+documented(t, "guides/k0s.md", "Move a machine to k0smotron's v1beta2"))
+	sh(t, strings.ReplaceAll(upgrade, "v1.37.4", "v1.31.1")+documented(t, "guides/k0s.md", "Move a machine to k0smotron's v1beta2"))
 	require.Equal(t, "v1.31.1-k0s.0", sh(t, "kubectl -n team-a get k0smotroncontrolplane team-a-child -o jsonpath={.spec.version}"))
 	require.JSONEq(t, string(other.Spec.BootstrapSpec.Spec.Raw), string(read(t, shared, other).Spec.BootstrapSpec.Spec.Raw))
 	for _, sm := range machines {
 		eventually(t, func(c *assert.CollectT) {
 			now := read(t, shared, sm)
-			require.JSONEq(c, `{"version":"v1.31.1+k0s.0","args":["--debug"]}`, string(now.Spec.BootstrapSpec.Spec.Raw))
+			require.JSONEq(c, `{"args":["--debug"]}`, string(now.Spec.BootstrapSpec.Spec.Raw), "the old field would win")
+			require.Equal(c, "v1.31.1+k0s.0", now.Spec.MachineTemplate.Version)
 			require.Equal(c, now.Generation, now.Status.ObservedGeneration)
 			require.Equal(c, v1beta1.PhaseActive, now.Status.Phase)
 		})
@@ -49,6 +50,7 @@ func TestManual_NewVersionsApplyToTheNextMachine(t *testing.T) {
 	awaitPhase(t, shared, machines[0], v1beta1.PhaseDisabled)
 	patchSpec(t, shared, machines[0], `{"enabled":true}`)
 	awaitPhase(t, shared, machines[0], v1beta1.PhaseActive)
-	require.Regexp(t, `^v1\.31\.1\+k0s\.0 .*5spot`, sh(t, "kubectl -n team-a get k0sworkerconfig ws-1 -o jsonpath='{.spec.version} {.spec.preK0sCommands}'"))
+	require.Equal(t, "v1.31.1+k0s.0", sh(t, "kubectl -n team-a get machine ws-1 -o jsonpath={.spec.version}"))
+	require.Regexp(t, `^\s*\[.*5spot`, sh(t, "kubectl -n team-a get k0sworkerconfig ws-1 -o jsonpath='{.spec.version} {.spec.preK0sCommands}'"))
 	require.Contains(t, sh(t, "kubectl -n team-a get remotemachine ws-1 -o jsonpath={.spec.cleanUpCommands}"), "5spot")
 }
