@@ -14,11 +14,13 @@ func policiesHaveOtherRules(t *testing.T, i *installation) {
 		{policy, "pod-addresses", `"op":"remove","path":"/spec/matchConstraints/resourceRules/0/resources/1"`, "pod-security"},
 		{policy, "service-addresses", `"op":"replace","path":"/spec/variables/0/expression","value":"true"`, "pod-security"},
 		{binding, "pod-security-enforced", `"op":"remove","path":"/spec/matchResources/resourceRules/0/operations/1"`, "pod-security"},
+		{policy, "service-addresses", `"op":"replace","path":"/spec/matchConditions/0/expression","value":"false"`, "pod-security"},
+		{binding, "pod-addresses", `"op":"replace","path":"/spec/policyName","value":"service-addresses.5spot.finos.org"`, "pod-security"},
 		{policy, "pod-security", `"op":"replace","path":"/spec/failurePolicy","value":"Ignore"`, "child"},
 	} {
 		kubectl(t, i.Child, "patch "+tt.kind+tt.name+".5spot.finos.org --type=json -p [{"+tt.change+"}]")
 		i.finds(t, `warning children: admission policies have other rules .*: `+tt.name+` \[team-a-child\] => `+
-			`on the child cluster: kubectl apply --server-side -f install-`+tt.role+`.yaml`)
+			`.* on the child cluster: kubectl apply --server-side --force-conflicts -f install-`+tt.role+`.yaml`)
 		kubectl(t, i.Child, restore+tt.role)
 	}
 
@@ -26,5 +28,11 @@ func policiesHaveOtherRules(t *testing.T, i *installation) {
 	kubectl(t, i.Child, "patch "+policy+`pod-addresses.5spot.finos.org --type=json -p [{"op":"replace","path":"/spec/validations/0/message","value":"no"}]`,
 		"label validatingadmissionpolicies,validatingadmissionpolicybindings --all app.kubernetes.io/managed-by=Helm")
 	i.finds(t)
-	kubectl(t, i.Child, restore+"pod-security")
+
+	const annotate = "annotate " + policy + "pod-addresses.5spot.finos.org "
+	kubectl(t, i.Child, annotate+"meta.helm.sh/release-name=desks meta.helm.sh/release-namespace=platform",
+		"patch "+policy+`pod-addresses.5spot.finos.org --type=json -p [{"op":"remove","path":"/spec/validations/2"}]`)
+	i.finds(t, `warning children: admission policies have other rules .* => .* on the child cluster: `+
+		`helm upgrade desks 5spot-child-VERSION.tgz -n platform --reset-then-reuse-values`)
+	kubectl(t, i.Child, annotate+"meta.helm.sh/release-name- meta.helm.sh/release-namespace-", restore+"pod-security")
 }

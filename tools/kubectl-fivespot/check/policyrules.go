@@ -18,35 +18,58 @@ import (
 // Those of the management cluster are not compared, because they name the controller's account.
 func (c cluster) otherRules(ctx context.Context) (found []Finding) {
 	for _, role := range []string{"child", "pod-security"} {
-		names, err := c.changedPolicies(ctx, "admission/"+role+"/*.yaml")
+		changed, err := c.changedPolicies(ctx, "admission/"+role+"/*.yaml")
 		switch {
 		case apierrors.IsForbidden(err):
 			return found
 		case err != nil:
 			return append(found, c.unchecked("admission policies", err)...)
-		case len(names) > 0:
-			found = append(found, warning("admission policies have other rules than this plugin's release: "+strings.Join(names, ", "),
-				c.command("kubectl apply --server-side -f install-"+role+".yaml"))...)
+		case len(changed) > 0:
+			found = append(found, warning("admission policies have other rules than this plugin's release: "+policyNames(changed),
+				c.restorePolicies(role, changed[0]))...)
 		}
 	}
 	return found
 }
 
+func policyNames(objects []metav1.Object) string {
+	var names []string
+	for _, object := range objects {
+		names = append(names, strings.TrimSuffix(object.GetName(), ".5spot.finos.org"))
+	}
+	return strings.Join(slices.Compact(names), ", ")
+}
+
+// restorePolicies returns the next step for a changed object, with the tool that has installed it. Without
+// --force-conflicts, a server-side apply fails on the fields that another tool or an edit has written. It
+// never removes a field that they have added.
+func (c cluster) restorePolicies(role string, changed metav1.Object) string {
+	const first = "remove any fields that were added by hand; then, "
+	release, namespace := changed.GetAnnotations()["meta.helm.sh/release-name"], changed.GetAnnotations()["meta.helm.sh/release-namespace"]
+	if release == "" {
+		return first + "to overwrite all other edits to the objects of this file, " +
+			c.command("kubectl apply --server-side --force-conflicts -f install-"+role+".yaml")
+	}
+	return first + "with --force-conflicts if Helm reports conflicts, " +
+		c.command("helm upgrade "+word(release)+" 5spot-child-VERSION.tgz -n "+word(namespace)+" --reset-then-reuse-values")
+}
+
 // changedPolicies returns the policies and bindings in the files that have other rules in the cluster.
-func (c cluster) changedPolicies(ctx context.Context, pattern string) (names []string, _ error) {
+func (c cluster) changedPolicies(ctx context.Context, pattern string) (changed []metav1.Object, _ error) {
 	policies, policiesErr := manifests[admissionv1.ValidatingAdmissionPolicy](pattern)
 	bindings, bindingsErr := manifests[admissionv1.ValidatingAdmissionPolicyBinding](pattern)
 	if err := cmp.Or(policiesErr, bindingsErr); err != nil {
 		return nil, err
 	}
 	for i, document := range policies { // both lists have every document of the files
+		var got metav1.Object
 		var same bool
 		var err error
 		switch document.Kind {
 		case "ValidatingAdmissionPolicy":
-			same, err = c.hasPolicy(ctx, &policies[i])
+			got, same, err = c.comparePolicy(ctx, &policies[i])
 		case "ValidatingAdmissionPolicyBinding":
-			same, err = c.hasBinding(ctx, &bindings[i])
+			got, same, err = c.compareBinding(ctx, &bindings[i])
 		default:
 			continue
 		}
@@ -54,28 +77,31 @@ func (c cluster) changedPolicies(ctx context.Context, pattern string) (names []s
 			return nil, err
 		}
 		if err == nil && !same {
-			names = append(names, strings.TrimSuffix(document.Name, ".5spot.finos.org"))
+			changed = append(changed, got)
 		}
 	}
-	return slices.Compact(names), nil
+	return changed, nil
 }
 
-// hasPolicy reports whether the cluster's policy of that name applies the same rules to the same requests.
-func (c cluster) hasPolicy(ctx context.Context, want *admissionv1.ValidatingAdmissionPolicy) (bool, error) {
+// comparePolicy returns the cluster's policy of that name, and whether it applies the same rules to the
+// same requests.
+func (c cluster) comparePolicy(ctx context.Context, want *admissionv1.ValidatingAdmissionPolicy) (metav1.Object, bool, error) {
 	got, err := c.api.AdmissionregistrationV1().ValidatingAdmissionPolicies().Get(ctx, want.Name, metav1.GetOptions{})
 	if err != nil {
-		return false, err
+		return nil, false, err
 	}
-	return equality.Semantic.DeepEqual(rulesOf(got.Spec), rulesOf(want.Spec)), nil
+	return got, equality.Semantic.DeepEqual(rulesOf(got.Spec), rulesOf(want.Spec)), nil
 }
 
-// hasBinding reports whether the cluster's binding of that name applies to the same requests.
-func (c cluster) hasBinding(ctx context.Context, want *admissionv1.ValidatingAdmissionPolicyBinding) (bool, error) {
+// compareBinding returns the cluster's binding of that name, and whether it applies the same policy to the
+// same requests.
+func (c cluster) compareBinding(ctx context.Context, want *admissionv1.ValidatingAdmissionPolicyBinding) (metav1.Object, bool, error) {
 	got, err := c.api.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, want.Name, metav1.GetOptions{})
 	if err != nil {
-		return false, err
+		return nil, false, err
 	}
-	return equality.Semantic.DeepEqual(withDefaults(got.Spec.MatchResources), withDefaults(want.Spec.MatchResources)), nil
+	sameRequests := equality.Semantic.DeepEqual(withDefaults(got.Spec.MatchResources), withDefaults(want.Spec.MatchResources))
+	return got, sameRequests && got.Spec.PolicyName == want.Spec.PolicyName, nil
 }
 
 // rulesOf returns the fields that decide what a policy admits, with the defaults of the API server.
