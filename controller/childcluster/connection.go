@@ -60,8 +60,6 @@ type Connection struct {
 	// history detects a restore. recheck requests a check of the connection.
 	history history
 	recheck func()
-	// settings is the state of Settings.
-	settings settingsReads
 	// objects is the number of Nodes and ConfigMaps in memory.
 	objects atomic.Int64
 	// running ends with the connection, and with it all calls.
@@ -77,7 +75,6 @@ func newConnection(reader client.Reader, direct client.Client) *Connection {
 	return &Connection{
 		reader: reader, Client: direct, running: running, cancel: cancel, createdAt: time.Now(),
 		slots: semaphore.NewWeighted(parallelWrites), evictions: semaphore.NewWeighted(parallelEvictions), marks: semaphore.NewWeighted(parallelWrites),
-		settings: settingsReads{waitLimit: settingsWaitLimit},
 	}
 }
 

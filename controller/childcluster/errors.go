@@ -20,6 +20,8 @@ import (
 var (
 	// ErrConnecting is returned by Cache.Get before the first attempt to connect is complete.
 	ErrConnecting = errors.New("connecting")
+	// ErrReading stands for the result of a slow read that is still under way.
+	ErrReading = errors.New("the child cluster has not answered yet")
 	// ErrNotAnswering is returned for all network errors and for errors of the API server itself. It
 	// does not distinguish a refused connection from a timeout. Otherwise a tenant could scan the
 	// management cluster's network with kubeconfigs.

@@ -3,7 +3,6 @@ package childcluster
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -26,13 +25,6 @@ func NewFake() Fake { return Fake{NewCache(nil, logr.Discard())} }
 func (f Fake) Connect(key ClusterKey, reader client.Reader, c client.Client) {
 	f.set(key, entry{connection: newConnection(reader, c)})
 	f.notifyConnection(key)
-}
-
-// AwaitSettings makes Settings of a connected cluster wait for each read. A test in real time needs
-// that, because a busy machine would otherwise look like a slow child cluster.
-func (f Fake) AwaitSettings(key ClusterKey) {
-	connection, _ := f.Get(key)
-	connection.settings.waitLimit = time.Hour
 }
 
 // Lose makes Get return err instead of a connection, and cancels the calls of the one that there

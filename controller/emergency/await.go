@@ -56,6 +56,9 @@ func (r *Reconciler) awaitHost(ctx context.Context, s *scope) (time.Duration, er
 	}
 	node := s.node(ctx)
 	host, err := r.checkHost(ctx, s, node)
+	if limit, ok := errors.AsType[*hostprobe.LimitError](err); ok {
+		return limit.Delay, nil
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -90,7 +93,7 @@ func (r *Reconciler) checkHost(ctx context.Context, s *scope, node *childcluster
 		sm.Status.HostMayWrite = false
 	}
 	outdated := s.reclaim == nil && !s.child.NodesAreCurrent() // the owner does not wait for the child cluster
-	return r.Hosts.Check(ctx, sm, hostprobe.Loan{Machine: machine, Node: node, Outdated: outdated}, r.Now())
+	return r.Hosts.For(hostprobe.Emergency).Check(ctx, sm, hostprobe.Loan{Machine: machine, Node: node, Outdated: outdated}, r.Now())
 }
 
 // awaitConnection waits for the first attempt to connect after a restart. Without the child cluster,

@@ -54,9 +54,12 @@ func (s Series) With(err error, now time.Time) Series {
 	return s
 }
 
+// Duration returns the time from the first reconcile to the latest.
+func (s Series) Duration() time.Duration { return s.Last.Sub(s.first) }
+
 // Persists reports whether the series is long enough to be reported.
 func (s Series) Persists() bool {
-	return s.Attempts >= minAttempts && s.Last.Sub(s.first) >= reportDelay
+	return s.Attempts >= minAttempts && s.Duration() >= reportDelay
 }
 
 // IsSteady reports whether the cause may replace an earlier one in the status.

@@ -43,25 +43,39 @@ func Listens(ctx context.Context, address string) bool {
 //
 // The kubelet's port is status.lastKubeletPort, because the spec may have changed since the loan. It is
 // not probed if SSH has another port than 22, because the address may then be that of a gateway.
-func (h Hosts) NotClean(ctx context.Context, sm *v1beta1.ScheduledMachine) (reason, message string) {
-	infrastructure, err := capi.InfrastructureOf(sm, nil)
-	if err != nil || h.Probe == nil {
-		return "", ""
+//
+// known is the result of a probe that the caller has just made, or the zero value.
+func (h Hosts) NotClean(ctx context.Context, sm *v1beta1.ScheduledMachine, known Verdict) (reason, message string, err error) {
+	host, port, ok := addressToProbe(sm)
+	if !ok || h.Probe == nil {
+		return "", "", nil
 	}
-	host, port, ok := k0smotron.SSHAddress(infrastructure)
+	if known == (Verdict{}) {
+		if known, err = h.Check(ctx, sm, Loan{}, time.Time{}); err != nil {
+			return "", "", err
+		}
+	}
 	address := net.JoinHostPort(host, strconv.Itoa(port))
 	kubeletAtHost := port == sshPort && sm.Status.LastKubeletPort != noPort
 	switch {
-	case !ok:
-	case !h.Probe(ctx, address):
+	case !known.Answers:
 		return v1beta1.ReasonHostSilent, fmt.Sprintf("Host %s does not answer over SSH, so k0s may still be on it: "+
-			"switch it on, or correct its address in spec.infrastructureSpec", address)
+			"switch it on, or correct its address in spec.infrastructureSpec", address), nil
 	case h.Kubelet != nil && kubeletAtHost && h.Kubelet(ctx, net.JoinHostPort(host, sm.Status.LastKubeletPort)):
 		return v1beta1.ReasonKubeletRuns, fmt.Sprintf("A kubelet still runs on host %s after its clean-up: "+
 			"if that lasts for minutes, check k0smotron's log for SSH errors. The kubelet may also be the owner's own, or belong to another loan. "+
-			"Ask the owner before you reset k0s, which deletes all its data. See docs/on-call.md#kubeletruns", host)
+			"Ask the owner before you reset k0s, which deletes all its data. See docs/on-call.md#kubeletruns", host), nil
 	}
-	return "", ""
+	return "", "", nil
+}
+
+// addressToProbe returns the address in the spec. ok is false if the provider does not log in there.
+func addressToProbe(sm *v1beta1.ScheduledMachine) (host string, port int, ok bool) {
+	infrastructure, err := capi.InfrastructureOf(sm, nil)
+	if err != nil {
+		return "", 0, false
+	}
+	return k0smotron.SSHAddress(infrastructure)
 }
 
 // SetNotClean sets the condition HostNotClean. Its time is that of the last change of the reason.

@@ -26,7 +26,8 @@ func TestNotClean_DoesNotProbeTheKubeletOfAGateway(t *testing.T) {
 		sm.Status.LastKubeletPort = "10250"
 		sm.Spec.InfrastructureSpec.APIVersion, sm.Spec.InfrastructureSpec.Kind = "infrastructure.cluster.x-k8s.io/v1beta1", "RemoteMachine"
 		sm.Spec.InfrastructureSpec.Spec.Raw = []byte(`{"address":"gateway","port":` + port + `}`)
-		reason, _ := Hosts{Probe: listens, Kubelet: listens}.NotClean(t.Context(), sm)
+		reason, _, err := Hosts{Probe: listens, Kubelet: listens}.NotClean(t.Context(), sm, Verdict{})
+		require.NoError(t, err)
 		require.Equal(t, want, reason, port)
 	}
 }

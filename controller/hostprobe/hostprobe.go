@@ -89,6 +89,10 @@ type Hosts struct {
 	// AssumeOffAfter is the time after which a silent host counts as switched off, so that its volumes
 	// are detached; 0 means never.
 	AssumeOffAfter time.Duration
+	// Limiter counts each call of Probe and ReadKey. Any method that probes can return its *LimitError.
+	Limiter *Limiter
+
+	purpose Purpose
 }
 
 // Away returns the address of a ScheduledMachine's host if it does not answer, and otherwise "".
@@ -112,6 +116,9 @@ func (h Hosts) Away(ctx context.Context, sm *v1beta1.ScheduledMachine, machine *
 		return "", nil
 	}
 	address := net.JoinHostPort(host, strconv.Itoa(port))
+	if err := h.Limiter.take(sm.Namespace, address, h.purpose); err != nil {
+		return "", err
+	}
 	if h.Probe(ctx, address) {
 		return "", nil
 	}

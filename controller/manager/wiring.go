@@ -12,6 +12,7 @@ import (
 
 	"5spot.finos.org/node-reclaim/controller/agentconfig"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/childconfig"
 	"5spot.finos.org/node-reclaim/controller/emergency"
 	"5spot.finos.org/node-reclaim/controller/fleet"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
@@ -58,7 +59,7 @@ type Reconcilers struct {
 // Wire builds the reconcilers.
 func Wire(p Parts, o Options) Reconcilers {
 	latest := &latest{Reader: p.Live, consistent: p.Consistent}
-	hosts := hostprobe.Hosts{Live: p.Live, Send: p.SendUDP, AssumeOffAfter: o.AssumeHostOffAfter}
+	hosts := hostprobe.Hosts{Live: p.Live, Send: p.SendUDP, AssumeOffAfter: o.AssumeHostOffAfter, Limiter: &hostprobe.Limiter{}}
 	if o.ProbeHosts {
 		hosts.Probe, hosts.ReadKey, hosts.Kubelet = p.SSH, p.ReadKey, p.Listens
 	}
@@ -74,7 +75,7 @@ func Wire(p Parts, o Options) Reconcilers {
 		},
 		Machines: &scheduledmachine.Reconciler{
 			Client: p.Client, Live: p.Live, Latest: latest, Children: p.Children, Events: p.Events, Metrics: p.Metrics, Now: time.Now,
-			Hosts: hosts, Fleets: fleets,
+			Hosts: hosts, Fleets: fleets, ReadChild: new(childconfig.Cache).Get,
 			Joins: scheduledmachine.JoinQueue{Limit: o.MaxJoins}, Providers: scheduledmachine.Providers{Informers: p.Providers},
 		},
 		Agents: &agentconfig.Reconciler{

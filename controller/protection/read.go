@@ -13,6 +13,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 )
 
 // Policy names a ValidatingAdmissionPolicy, and the binding that makes it deny requests.
@@ -27,7 +29,17 @@ func Policies() []Policy {
 	}
 }
 
-// read asks the API server, because a watch would need more permissions.
+// Read asks the API server of a child cluster. All its requests together have the time of one call.
+func Read(ctx context.Context, connection *childcluster.Connection) (child Child) {
+	if err := connection.Do(ctx, func(ctx context.Context) error {
+		child = read(ctx, connection.Client)
+		return nil
+	}); err != nil {
+		return Unread(err)
+	}
+	return child
+}
+
 func read(ctx context.Context, c client.Reader) Child {
 	policies := Policies()
 	errs := make([]error, len(policies))

@@ -88,6 +88,9 @@ func (a *alone) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Resul
 	s.sm.Annotations = s.machine.GetAnnotations()
 	current := r.lifecycle()[s.state()]
 	s.run(ctx, append([]step{a.awaitRestore(in)}, current.steps...))
+	if delay := s.postponement(); delay > 0 {
+		return ctrl.Result{RequeueAfter: delay}, nil
+	}
 	s.updateStatus(current)
 	a.report(ctx, in, s)
 	if s.fault != nil {

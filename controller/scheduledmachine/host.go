@@ -27,6 +27,25 @@ func (r *Reconciler) probeHost(ctx context.Context, s *scope) (_ wait, err error
 	return wait{reason: v1beta1.ReasonHostAway, message: s.host.Waiting, until: s.after(hostprobe.Interval)}, err
 }
 
+// askHost probes the host and sets s.host, with the host's key if identifies is true. If the host may not be
+// probed yet, the reconcile is postponed.
+func (r *Reconciler) askHost(ctx context.Context, s *scope, identifies bool) (err error) {
+	if err := r.awaitBackoff(s); err != nil {
+		return err
+	}
+	hosts := r.Hosts.For(hostprobe.Routine)
+	if s.state() == leaving {
+		hosts = r.Hosts.For(hostprobe.Departure)
+	}
+	if identifies {
+		s.host, err = hosts.Identify(ctx, s.sm, s.machine, s.node, s.now)
+	} else {
+		s.host, err = hosts.Check(ctx, s.sm, hostprobe.Loan{Machine: s.machine, Node: s.node, Outdated: !s.child.NodesAreCurrent()}, s.now)
+	}
+	s.probed = err == nil
+	return postponeAtLimit(err)
+}
+
 // confirmSilence keeps the report of a host without SSH through an outage of the child cluster, in which
 // the drain may not get as far as the probe, and the Node is unknown.
 func (r *Reconciler) confirmSilence(ctx context.Context, s *scope) (wait, error) {

@@ -52,7 +52,7 @@ func (r *Reconciler) handleFailedJoin(ctx context.Context, s *scope) (wait, erro
 	if reason, refused := k0smotron.JoinRefusal(s.joinFailure()); refused {
 		result.reason, result.message, result.explained = v1beta1.ReasonHostRefuses, k0smotron.ExplainRefusal(s.sm, reason), !reason.NeedsPerson()
 	}
-	if s.unprotected != nil || s.rereading {
+	if s.unprotected != nil {
 		return result, nil // this Machine may also lack the isolation of the spec
 	}
 	return result, r.retryJoin(ctx, s, s.infrastructure)

@@ -52,6 +52,8 @@ func (s *scope) joinBan() ban {
 		return s.protectionBan()
 	case s.machine == nil && replacement.reason == v1beta1.ReasonBackingOff:
 		return ban{message: replacement.message}
+	case s.machine == nil && s.reading.SettingsErr != nil:
+		return ban{message: "Waiting to read which checks the host needs: " + s.reading.SettingsErr.Error(), unread: true}
 	}
 	return ban{}
 }

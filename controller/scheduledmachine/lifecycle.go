@@ -55,7 +55,7 @@ func (r *Reconciler) lifecycle() map[state]row {
 // observation returns the steps that fill the scope. None of them waits, or writes to an API server.
 func (r *Reconciler) observation() []step {
 	return []step{
-		r.readSchedule, r.readCluster, r.readMachine, r.expireMismatch, r.readNode, r.readProtection, planTaints,
+		r.readSchedule, r.readCluster, r.readMachine, r.expireMismatch, r.readNode, r.readChildConfig, planTaints,
 		r.inspectHost, r.verifyJoin, r.recheckHostKey, r.readProviderQueue, r.diagnose, r.readDecision,
 	}
 }
@@ -90,7 +90,7 @@ type wait struct {
 	inJoinQueue bool
 }
 
-// run runs steps until one of them waits or an API server fails. A Fault does not end them.
+// run runs steps until one of them waits, is postponed, or an API server fails. A Fault does not end them.
 func (s *scope) run(ctx context.Context, steps []step) {
 	for _, step := range steps {
 		if retry(s.fault) {

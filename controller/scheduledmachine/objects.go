@@ -26,19 +26,6 @@ import (
 // deleted. Those objects are not watched.
 const deletionCheckInterval = 5 * time.Second
 
-// createObjects creates the objects once the checks of the host are known, and only in a reconcile that
-// has probed the host itself.
-func (r *Reconciler) createObjects(ctx context.Context, s *scope) (wait, error) {
-	checks, err := hostChecks(ctx, s)
-	if err != nil {
-		return awaitChildSettings(ctx, s, err), nil
-	}
-	if s.newProbe == nil {
-		return r.awaitNewProbe(s)
-	}
-	return r.ensureObjects(ctx, s, checks)
-}
-
 // ensureObjects creates the bootstrap, infrastructure and Machine objects. After an interruption,
 // the next reconcile creates those that are missing.
 func (r *Reconciler) ensureObjects(ctx context.Context, s *scope, checks k0smotron.Checks) (wait, error) {

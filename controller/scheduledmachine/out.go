@@ -40,7 +40,10 @@ func (r *Reconciler) checkHostClean(ctx context.Context, s *scope) (wait, error)
 		return wait{}, nil
 	}
 	s.sm.Status.LastKubeletPort = cmp.Or(s.sm.Status.LastKubeletPort, hostprobe.KubeletPort(s.sm)) // for a loan without a record
-	reason, message := r.Hosts.NotClean(ctx, s.sm)
+	reason, message, err := r.Hosts.For(hostprobe.Departure).NotClean(ctx, s.sm, s.host)
+	if err != nil {
+		return wait{}, postponeAtLimit(err)
+	}
 	if reason == "" {
 		cleanedItself := was != nil && was.Reason == v1beta1.ReasonHostCleansUp && s.reached(was.LastTransitionTime.Add(selfCleanDelay))
 		if was == nil || cleanedItself {

@@ -18,6 +18,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/childconfig"
 	"5spot.finos.org/node-reclaim/controller/fleet"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
@@ -68,13 +69,13 @@ func newFixture(t *testing.T, changes ...func(*v1beta1.ScheduledMachine)) *fixtu
 	children := childcluster.NewFake()
 	d.child, d.up = apiserver.With(), true
 	children.Connect(childcluster.Key(sm), d.child, d.child)
-	children.AwaitSettings(childcluster.Key(sm))
 	d.reconciler = &Reconciler{
 		Client: d.management.Writes(func(write string, run func() error) error {
 			d.writes = append(d.writes, write)
 			return run()
 		}),
 		Live: d.management, Fleets: &fleet.Reconciler{}, Children: children.Cache, Metrics: counted, Events: d.recorder, Now: func() time.Time { return d.now },
+		ReadChild: childconfig.Read, // with a cache, a busy machine would look like a slow child cluster
 		Hosts: hostprobe.Hosts{Live: d.management, Probe: func(_ context.Context, address string) bool {
 			require.Equal(t, "10.0.0.1:22", address)
 			return d.up

@@ -23,10 +23,10 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/childconfig"
 	"5spot.finos.org/node-reclaim/controller/fleet"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/metrics"
-	"5spot.finos.org/node-reclaim/controller/protection"
 	"5spot.finos.org/node-reclaim/controller/queueing"
 	"5spot.finos.org/node-reclaim/controller/setup"
 )
@@ -34,14 +34,6 @@ import (
 // workers is the number of concurrent reconciles. It is high because the check of a host that is
 // off takes one second, in addition to the lookup of its name.
 const workers = 32
-
-// Backoff after errors of the API servers.
-const (
-	minBackoff = 20 * time.Millisecond
-	maxBackoff = 30 * time.Second
-	// conflictDelay is the delay after an object has changed twice during a reconcile.
-	conflictDelay = 100 * time.Millisecond
-)
 
 // Reconciler creates and deletes Machines according to the schedules of their ScheduledMachines.
 type Reconciler struct {
@@ -55,6 +47,8 @@ type Reconciler struct {
 	Providers Providers
 	// Children are the connections to the child clusters.
 	Children *childcluster.Cache
+	// ReadChild is Get of a childconfig.Cache.
+	ReadChild func(context.Context, childconfig.Query) childconfig.Reading
 	// Hosts checks whether a host is up before its Machine is created or deleted.
 	Hosts hostprobe.Hosts
 	// Fleets decides what happens to machines that do not work.
@@ -69,13 +63,12 @@ type Reconciler struct {
 	Now func() time.Time
 
 	// creating has the addresses of the hosts for which a reconcile is about to create a Machine.
-	creating    sync.Map
-	failures    failures
-	protections protection.Cache
+	creating sync.Map
+	failures failures
 	// departed has the UID of the last Machine that deleteDeadPods has handled, by the key of its ScheduledMachine.
 	departed sync.Map
-	// probes has the keptProbe of each ScheduledMachine that has one, by its key.
-	probes sync.Map
+	// backoffs has the last probeBackoff of each ScheduledMachine, by its key.
+	backoffs sync.Map
 }
 
 // Controller describes the controller.
@@ -133,7 +126,7 @@ func (r *Reconciler) reconcileLatest(ctx context.Context, request ctrl.Request) 
 	case apierrors.IsNotFound(err):
 		r.forgetFailure(request.NamespacedName)
 		r.departed.Delete(request.NamespacedName)
-		r.probes.Delete(request.NamespacedName)
+		r.backoffs.Delete(request.NamespacedName)
 		return ctrl.Result{}, nil
 	case err != nil:
 		failed := r.failures.Of(request.NamespacedName).With(err, r.Now())
@@ -181,8 +174,11 @@ func (r *Reconciler) reconcile(ctx context.Context, sm *v1beta1.ScheduledMachine
 	s.run(ctx, table[s.state()].steps)
 	r.leaveJoinQueue(s)
 	s.run(ctx, r.upkeep())
+	if delay := s.postponement(); delay > 0 {
+		return ctrl.Result{RequeueAfter: delay, Priority: new(queueing.PriorityOf(sm))}, nil
+	}
 	err := r.conclude(ctx, s, table[s.state()]) // a step may have changed the state
-	r.keepProbe(s, err)
+	r.backOff(s, err)
 	if retry(s.fault) {
 		return ctrl.Result{}, err
 	}

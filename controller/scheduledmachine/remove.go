@@ -67,11 +67,11 @@ func whyOutdated(ctx context.Context, s *scope) string {
 		return ""
 	case k0smotron.JoinCheckOutdated(s.sm, s.machine):
 		return "spec.killIfCommands has changed"
-	case skipsMoreChecks(ctx, s):
+	case skipsMoreChecks(s):
 		return "A check of the host no longer applies"
-	case podNetworkChanged(ctx, s):
+	case podNetworkChanged(s):
 		return "The network of the child cluster has changed"
-	case skipsDeclaredCheck(ctx, s):
+	case skipsDeclaredCheck(s):
 		return "The host's firewall must now be tested"
 	case s.machineAge() > tokenLimit:
 		return "The join token is too old"

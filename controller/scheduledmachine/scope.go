@@ -9,6 +9,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
+	"5spot.finos.org/node-reclaim/controller/childconfig"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
 	"5spot.finos.org/node-reclaim/controller/protection"
 	"5spot.finos.org/node-reclaim/controller/repair"
@@ -32,10 +33,10 @@ type scope struct {
 	// child is nil while the child cluster is unreachable; childErr is then the cause.
 	child    *childcluster.Connection
 	childErr error
+	// reading is empty unless the machine wants to join a child cluster that is connected.
+	reading childconfig.Reading
 	// unprotected is why the owner would not be protected if the machine joined now.
 	unprotected *protection.Gap
-	// rereading reports whether unprotected is from an old result, which must not let a host join.
-	rereading bool
 	// nodeGone reports whether the Node had registered and no longer exists.
 	node     *childcluster.Node
 	nodeGone bool
@@ -52,11 +53,10 @@ type scope struct {
 	decision repair.Decision
 	decided  bool
 
-	// host is the result of probeHost, if probed is true. A reconcile probes at most once.
+	// host is the result of probeHost, if probed is true. A reconcile probes at most once, and
+	// never uses the result of another.
 	host   hostprobe.Verdict
 	probed bool
-	// newProbe is nil unless this reconcile has connected to the host.
-	newProbe *probe
 	// mismatchEnded reports whether expireMismatch has ended the record of another host key.
 	mismatchEnded bool
 
@@ -71,7 +71,7 @@ type scope struct {
 	confirmed []string
 	// finished reports whether the status must not be written any more.
 	finished bool
-	// fault is a Fault, or the API error that ended the reconcile.
+	// fault is a Fault, or what has ended the reconcile: an API error, or postponed.
 	fault error
 }
 

@@ -34,10 +34,10 @@ func (r *Reconciler) takeTurn(s *scope) wait {
 }
 
 // leaveJoinQueue frees the place of a machine unless a step has kept it. After an API error, a Machine
-// may still be joining.
+// may still be joining. A reconcile that is postponed soon continues where it was.
 func (r *Reconciler) leaveJoinQueue(s *scope) {
-	unknown := retry(s.fault) && s.machine != nil
-	if !s.keepsPlace && !unknown {
+	mayBeJoining := retry(s.fault) && s.machine != nil
+	if !s.keepsPlace && !mayBeJoining && s.postponement() == 0 {
 		r.Joins.end(key(s.sm))
 	}
 }
@@ -78,13 +78,10 @@ func (r *Reconciler) createInTurn(ctx context.Context, s *scope) (wait, error) {
 	if queued := r.takeTurn(s); queued.message != "" {
 		return queued, nil
 	}
-	if s.rereading {
-		return wait{message: creatingMessage, inJoinQueue: true}, nil // readProtection requeues
-	}
 	if err := r.storeEndOfMismatch(ctx, s); err != nil {
 		return wait{}, err
 	}
-	return r.createObjects(ctx, s)
+	return r.ensureObjects(ctx, s, s.hostChecks())
 }
 
 // isUnchanged reports whether the API server has the same ScheduledMachine that this reconcile

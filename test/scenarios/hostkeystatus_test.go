@@ -38,7 +38,7 @@ func TestFailedStatusWrite_DoesNotResetTheRightHost(t *testing.T) {
 		var stop func()
 		d.returnAfterMismatch(func() { stop, *probes = d.answer(writeStatus, webhookFails), 0 })
 		d.w.Pass(90 * time.Second)
-		require.LessOrEqual(t, *probes, 4)
+		require.LessOrEqual(t, *probes, 6, "after 0, 1, 4, 13, 40 and 70 s")
 		stop()
 		d.AwaitLent(10 * time.Minute)
 		require.Equal(t, 1, d.Joins())
@@ -66,7 +66,7 @@ func TestFailedStatusWrite_DoesNotFloodAJoiningHost(t *testing.T) {
 		d.w.Pass(time.Minute)
 		stop()
 		d.AwaitLent(5 * time.Minute)
-		require.LessOrEqual(t, *probes, 6)
+		require.LessOrEqual(t, *probes, 7)
 	})
 }
 
@@ -78,7 +78,7 @@ func TestFailedStatusWrite_DoesNotFloodALentHostDuringAnOutage(t *testing.T) {
 		d.w.ChildDown()
 		d.w.Pass(2 * time.Minute)
 		require.Positive(t, *probes)
-		require.LessOrEqual(t, *probes, 4)
+		require.LessOrEqual(t, *probes, 7, "after 0, 1, 4, 13, 40, 70 and 100 s")
 	})
 }
 

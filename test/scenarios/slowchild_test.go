@@ -72,7 +72,7 @@ func TestSlowChild_GetsMachinesWithTheirChecks(t *testing.T) {
 			d.setMetricsPort("8080")
 			d.w.Pass(time.Second)
 			d.delayLists(5 * time.Second)
-			d.add(spec).awaitCondition("Ready=False/Pending", awaitsSettings)
+			d.add(spec).awaitCondition("Ready=False/Pending", childcluster.ErrReading.Error())
 			d.AwaitLent(2 * time.Minute)
 			require.Contains(t, d.checkedNetwork(), "bgp-port=179 metrics-port=8080", spec)
 			require.Less(t, *probes, 10, spec)
