@@ -3,6 +3,7 @@ package scenarios
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -28,7 +29,8 @@ func (d hostFixture) addKnown(edits ...func(*v1beta1.ScheduledMachine)) {
 // refuseAndLeave has a known host refuse for a while and leave. It returns the computer that gets its
 // address just before k0smotron's next attempt.
 func (d hostFixture) refuseAndLeave(refusesFor time.Duration, meanwhile func()) hostFixture {
-	d.w.Allow(sim.Rules()...) // they follow the host with the machine's name
+	isAboutStorms := func(rule sim.Rule) bool { return rule == sim.RuleFewProbes || rule == sim.RuleSteadyStatus }
+	d.w.Allow(slices.DeleteFunc(sim.Rules(), isAboutStorms)...) // the others follow the host with the machine's name
 	d.Start(sim.Program)
 	d.addKnown()
 	d.w.Pass(refusesFor)

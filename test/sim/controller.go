@@ -71,10 +71,13 @@ func (w *World) takeOver() {
 // lead starts a controller process that leads from now on.
 func (w *World) lead() {
 	w.Note("a new replica of the controller leads")
+	for _, h := range w.byName {
+		h.probes = nil
+	}
 	w.leader = replica.Start(replica.Options{
 		Loop: w.loop, Transport: w.faults.transport, Lag: w.faults.lag, Management: w.management, Child: w.child,
 		ChildKey: childcluster.ClusterKey{Namespace: Namespace, Name: ClusterName},
-		Probe:    w.probe, ReadKey: w.readKey, Send: w.broadcast, Still: w.still, Log: w.log, Events: recorder{w}, Flags: w.options.Flags, Plant: w.options.Plant,
+		Probe:    w.countedProbe, ReadKey: w.countedReadKey, Send: w.broadcast, Still: w.still, Log: w.log, Events: recorder{w}, Flags: w.options.Flags, Plant: w.options.Plant,
 	})
 	w.replicas = append(slices.DeleteFunc(w.replicas, (*replica.Replica).Dead), w.leader)
 	w.connectSoon()

@@ -87,12 +87,13 @@ type Host struct {
 	scheduled         *v1beta1.ScheduledMachine
 
 	// outSince is since when the machine has to stay out of its cluster; zero while it has not.
-	outSince        time.Time
-	request         *request
-	joins, reclaims int
-	beside, outside alarm
-	green           green
-	overdue         alarm
+	outSince         time.Time
+	request          *request
+	joins, reclaims  int
+	beside, outside  alarm
+	green            green
+	overdue          alarm
+	probes, rewrites recent
 }
 
 // Host returns a host. If there is none of that name, it adds one that has been on for a day.
@@ -240,6 +241,7 @@ func (h *Host) nodeChanged(change apiserver.Change) {
 		return
 	}
 	h.node, _ = change.New.(*corev1.Node)
+	h.progressed()
 	h.recordFirst(change)
 	if old, _ := change.Old.(*corev1.Node); requests(h.node) && !requests(old) {
 		h.request = &request{node: h.node.UID, at: time.Now()}

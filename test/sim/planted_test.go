@@ -3,6 +3,7 @@ package sim_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -13,7 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
+	"5spot.finos.org/node-reclaim/controller/childconfig"
 	"5spot.finos.org/node-reclaim/controller/emergency"
+	"5spot.finos.org/node-reclaim/controller/k0smotron"
+	"5spot.finos.org/node-reclaim/controller/protection"
 	"5spot.finos.org/node-reclaim/controller/scheduledmachine"
 	"5spot.finos.org/node-reclaim/test/sim"
 	"5spot.finos.org/node-reclaim/test/sim/replica"
@@ -112,6 +116,38 @@ func TestPlantedFault_StatusIsNoLongerWritten(t *testing.T) {
 		require.Len(t, w.Violations(), 1)
 		require.Equal(t, sim.RuleGreen, w.Violations()[0].Rule)
 	})
+}
+
+func TestPlantedFault_ProbesHaveNoLimit(t *testing.T) {
+	edit := func(plant replica.Plant) (found []sim.Violation) {
+		sim.Run(t, sim.Options{Plant: plant}, func(_ *testing.T, w *sim.World) {
+			w.Allow(sim.RuleFewProbes)
+			h := w.Add("ws-1")
+			h.PowerOff()
+			for i := range 20 {
+				h.Edit(func(sm *v1beta1.ScheduledMachine) { sm.Spec.Priority = new(int32(i)) })
+				w.Pass(2 * time.Second)
+			}
+			found = w.Violations()
+		})
+		return found
+	}
+	require.Empty(t, edit(nil))
+	found := edit(func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) { r.Hosts.Limiter = nil })
+	require.NotEmpty(t, found)
+	require.Equal(t, sim.RuleFewProbes, found[0].Rule)
+}
+
+func TestPlantedFault_MessageHasTheTime(t *testing.T) {
+	found := violated(t, func(_ *emergency.Reconciler, r *scheduledmachine.Reconciler) {
+		r.ReadChild = func(context.Context, childconfig.Query) childconfig.Reading {
+			return childconfig.Reading{
+				Protection:  protection.Child{Router: k0smotron.RouterRunsNetwork},
+				SettingsErr: fmt.Errorf("no answer at %s", time.Now().Format(time.TimeOnly)),
+			}
+		}
+	})
+	require.Contains(t, found, sim.RuleSteadyStatus)
 }
 
 func TestPlantedFault_PodsOutliveTheDrain(t *testing.T) {

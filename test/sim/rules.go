@@ -28,11 +28,17 @@ const (
 	RuleCleanBoot  Rule = "no pod runs 30 s after a boot outside the schedule"
 	RuleGreen      Rule = "a machine that is due and has taken no pods for three minutes is not Ready"
 	RuleHours      Rule = "a reachable Node has no workload pods a minute after its grace period and drain are over"
+	// A new leader does not know the probes of the previous one, so they are counted for each leader.
+	RuleFewProbes    Rule = "no host gets more than ten SSH probes in a minute"
+	RuleSteadyStatus Rule = "a machine that only waits has its status written at most 15 times in ten minutes"
 )
 
 // Rules returns all of them.
 func Rules() []Rule {
-	return []Rule{RuleOneMachine, RuleHeldOut, RuleRecord, RuleNodeGone, RuleOneEvent, RuleOwnerFirst, RuleCleanBoot, RuleGreen, RuleHours}
+	return []Rule{
+		RuleOneMachine, RuleHeldOut, RuleRecord, RuleNodeGone, RuleOneEvent, RuleOwnerFirst, RuleCleanBoot, RuleGreen, RuleHours,
+		RuleFewProbes, RuleSteadyStatus,
+	}
 }
 
 // Allow keeps violations of the rules from failing the test.
@@ -258,6 +264,11 @@ func (w *World) machineChanged(change apiserver.Change) {
 func (h *Host) scheduledMachineChanged(change apiserver.Change) {
 	sm, _ := change.New.(*v1beta1.ScheduledMachine)
 	h.scheduled = sm
+	if serving := h.w.faults.serving; serving == nil {
+		h.progressed()
+	} else if serving.Subresource == "status" {
+		h.statusWritten()
+	}
 	out := sm != nil && (sm.Status.Reclaim.Holds() || sm.Spec.KillSwitch || !sm.Spec.IsEnabled())
 	switch {
 	case !out:

@@ -153,6 +153,7 @@ func (w *World) managementChanged(change apiserver.Change) {
 	case clusterKind():
 		w.capi.clusterChanged()
 	case machineKind():
+		w.byName[name].progressed()
 		w.machineChanged(change)
 		w.capi.machineChanged(change)
 	case workerConfigKind():
