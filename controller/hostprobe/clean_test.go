@@ -31,3 +31,15 @@ func TestNotClean_DoesNotProbeTheKubeletOfAGateway(t *testing.T) {
 		require.Equal(t, want, reason, port)
 	}
 }
+
+func TestNotClean_DoesNotRepeatTheCallersProbe(t *testing.T) {
+	sm := &v1beta1.ScheduledMachine{}
+	sm.Spec.InfrastructureSpec = v1beta1.ObjectTemplate{APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine"}
+	sm.Spec.InfrastructureSpec.Spec.Raw = []byte(`{"address":"ws-1"}`)
+	hosts := Hosts{Probe: func(context.Context, string) bool { t.Error("probed"); return true }}
+	for known, want := range map[Verdict]string{{Answers: true}: "", {Waiting: "it is off"}: v1beta1.ReasonHostSilent} {
+		reason, _, err := hosts.NotClean(t.Context(), sm, known)
+		require.NoError(t, err)
+		require.Equal(t, want, reason)
+	}
+}

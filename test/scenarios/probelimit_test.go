@@ -139,3 +139,16 @@ func TestProbeLimit_ServesAHostThatIsDueAndNotClean(t *testing.T) {
 		d.AwaitLent(2 * time.Minute)
 	})
 }
+
+func TestProbeLimit_AppliesToTheKillSwitchOfAHostThatIsOff(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
+		d.PowerOff()
+		d.w.Pass(2 * time.Minute)
+		d.spec(specKill)
+		d.touch()
+		d.touch()
+		require.Empty(t, d.Events()[v1beta1.ReasonAPIError], "the limit is no failure")
+		d.PowerOn()
+		d.w.Await("the Machine is deleted", time.Minute, d.machineDeleted)
+	})
+}
