@@ -120,7 +120,7 @@ func hashOf(object *unstructured.Unstructured, metadata *v1beta1.TemplateMetadat
 func specOf(template v1beta1.ObjectTemplate, path string) (map[string]any, error) {
 	var spec map[string]any
 	if err := json.Unmarshal(template.Spec.Raw, &spec); err != nil || spec == nil {
-		return nil, fmt.Errorf("%s.spec: must be an object, the spec of the %s to create, for example {version: v1.34.1+k0s.0}", path, template.Kind)
+		return nil, fmt.Errorf("%s.spec: must be an object, the spec of the %s to create, for example {}", path, template.Kind)
 	}
 	return spec, nil
 }

@@ -1,16 +1,12 @@
 package k0smotron
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"strconv"
 	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/json"
 
-	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
 )
 
@@ -78,7 +74,8 @@ func ExplainFailure(namespace, failureMessage string) string {
 			". On the host, try: curl -IL https://get.k0s.sh (or the downloadURL)"
 	case 22: // of curl, also in the installer of k0s
 		return "k0s probably cannot be downloaded: a command ended with curl's status 22, which means an HTTP error such as 404. " +
-			"Check that version in spec.bootstrapSpec.spec is a k0s release. Correct downloadURL if it is set. On the host, try: curl -fIL URL"
+			"Check that spec.machineTemplate.version is a k0s release (a version in spec.bootstrapSpec.spec overrides it). " +
+			"Correct downloadURL if it is set. On the host, try: curl -fIL URL"
 	case 23: // of curl
 		return "k0s probably cannot be downloaded: a command ended with curl's status 23, which means that the file could not be written. " +
 			"Make room for k0s, or set k0sInstallDir in spec.bootstrapSpec.spec to a writable directory. On the host, see: df -h /usr/local/bin"
@@ -115,22 +112,9 @@ func explainLogin(namespace, failureMessage string) string {
 	case strings.Contains(failureMessage, "unable to authenticate"), strings.Contains(failureMessage, "ssh key"):
 		return "k0smotron cannot log in to the host. Correct user or sshKeyRef in spec.infrastructureSpec.spec. Try: ssh -i KEY USER@ADDRESS true"
 	case strings.Contains(failureMessage, "failed to connect to host"):
-		return "k0smotron cannot connect to the host, probably because of a firewall. Open the SSH port for the management cluster. " +
-			"From there, try: ssh USER@ADDRESS true"
+		return "k0smotron cannot connect to the host. Open the SSH port for the management cluster if a firewall blocks it. " +
+			"Otherwise the name lookup and the login may take more than 10 seconds, after which k0smotron 2.3.2 and later give up; " +
+			"correct the name server, or set UseDNS no in the host's sshd_config. From the management cluster, try: time ssh USER@ADDRESS true"
 	}
 	return "The join has failed. The RemoteMachine's status has the cause: kubectl -n " + namespace + " get remotemachine NAME -o yaml"
-}
-
-// JoinSpec returns a hash of the fields that decide whether a host can be set up.
-func JoinSpec(sm *v1beta1.ScheduledMachine) string {
-	spec := sm.Spec
-	fields := []any{
-		specOf(spec.BootstrapSpec), specOf(spec.InfrastructureSpec), spec.Isolation(), spec.HostPriority, spec.MemoryReserve,
-	}
-	if isDedicated(sm) { // other machines keep the hash that released versions stored
-		fields = append(fields, spec.HostNetworking)
-	}
-	data, _ := json.Marshal(fields) // all of it was JSON
-	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:16])
 }

@@ -18,7 +18,7 @@ func TestExplainFailure(t *testing.T) {
 	for message, want := range map[string]string{
 		exited + "80":  "k0s cannot be downloaded",
 		exited + "6":   "Correct downloadURL",
-		exited + "22":  "version in spec.bootstrapSpec.spec is a k0s release. Correct downloadURL",
+		exited + "22":  "spec.machineTemplate.version is a k0s release",
 		exited + "23":  "cannot be downloaded: a command ended with curl's status 23",
 		exited + "127": "k0s is probably missing",
 		exited + "126": "Check your own commands in spec.bootstrapSpec.spec",
@@ -36,6 +36,7 @@ func TestExplainFailure(t *testing.T) {
 		exited + "1":   "ended with status 1.",
 		"failed to connect to host: ssh: handshake failed: ssh: unable to authenticate": "cannot log in",
 		"failed to connect to host: dial tcp 192.0.2.1:22: connection timed out":        "Open the SSH port",
+		"failed to connect to host: context deadline exceeded":                          "take more than 10 seconds",
 		"bootstrap sentinel file not found":                                             "kubectl -n team-a get remotemachine",
 	} {
 		require.Contains(t, ExplainFailure("team-a", "failed to provision RemoteMachine: "+message), want)

@@ -32,7 +32,7 @@ func TestValidateArguments_RefusesQuotesThatWouldBeCut(t *testing.T) {
 		`--kubelet-extra-args="--port=10260" --profile=desk`:            false,
 		`--profile=desk --kubelet-extra-args="--port=10260"`:            false,
 	} {
-		err := ValidateArguments(manifest(t, dedicatedSample, versionLine, "      args:\n        - >-\n          "+item))
+		err := ValidateArguments(manifest(t, dedicatedSample, emptySpec, "\n      args:\n        - >-\n          "+item))
 		require.Equal(t, valid, err == nil, "%s: %v", item, err)
 	}
 }

@@ -19,7 +19,7 @@ const (
 	dedicatedSample = samplePrefix + "own-address.yaml"
 	pastedSample    = "testdata/pasted-script.yaml"
 	sampleMAC       = "02:7b:95:98:d4:cc"
-	versionLine     = "      version: v1.36.3+k0s.2\n"
+	emptySpec       = " {}\n" // of the sample's bootstrapSpec
 )
 
 // manifest reads a ScheduledMachine after replacing pairs of texts.
@@ -46,7 +46,7 @@ func TestHasOwnNetwork(t *testing.T) {
 }
 
 func TestDedicated_ReachesHostAndNode(t *testing.T) {
-	sm := manifest(t, dedicatedSample, versionLine, "      preK0sCommands: [mine]\n", "hostNetworking: Dedicated\n", "hostNetworking: Dedicated\n  hostIsolation: Mounts\n  hostPriority: Normal\n  memoryReserve: 0%\n")
+	sm := manifest(t, dedicatedSample, emptySpec, "\n      preK0sCommands: [mine]\n", "hostNetworking: Dedicated\n", "hostNetworking: Dedicated\n  hostIsolation: Mounts\n  hostPriority: Normal\n  memoryReserve: 0%\n")
 	spec := extendedSpec(sm)
 	require.Equal(t, []any{hostscripts.JoinCommand, "mine", hostscripts.AddressCommand, hostscripts.DownloadCommand}, spec["preK0sCommands"])
 	require.Contains(t, spec["args"], `--kubelet-extra-args="`+hostscripts.ResolverFlag+`"`)
@@ -65,9 +65,12 @@ func TestMACAddress_IsStableAndDiffersBetweenMachines(t *testing.T) {
 
 func TestJoinSpec_ChangesOnlyWithDedicated(t *testing.T) {
 	const released = "b9d37fb375e28479eff7ad60c648b69f" // by the formula of 1.5.0
-	require.Equal(t, released, JoinSpec(manifest(t, dedicatedSample, "hostNetworking: Dedicated", "")))
-	require.Equal(t, released, JoinSpec(manifest(t, dedicatedSample, "Dedicated", "Shared")))
-	require.NotEqual(t, released, JoinSpec(manifest(t, dedicatedSample)))
+	with := func(networking string) string {
+		return JoinSpec(manifest(t, dedicatedSample, emptySpec, " {version: v1.36.3+k0s.2}\n", "hostNetworking: Dedicated", networking))
+	}
+	require.Equal(t, released, with(""))
+	require.Equal(t, released, with("hostNetworking: Shared"))
+	require.NotEqual(t, released, with("hostNetworking: Dedicated"))
 }
 
 func TestValidateNetworking_RejectsWhatWouldUseNetworkOfOwner(t *testing.T) {
@@ -76,10 +79,10 @@ func TestValidateNetworking_RejectsWhatWouldUseNetworkOfOwner(t *testing.T) {
 		{"address: 192.0.2.25", "pool: desks", "without pool"},
 		{"user: root", "provisionJob: {sshCommand: ssh}", "or provisionJob"},
 		{"K0sWorkerConfig", "KubeadmConfig", "needs a K0sWorkerConfig"},
-		{versionLine, "      provisioner: {platform: windows}", "for Linux"},
-		{versionLine, "      args: ['--cri-socket=remote:unix:///run/crio.sock']", "--cri-socket"},
-		{versionLine, "      preK0sCommands: [/etc/5spot-network.sh try]", "conflicts"},
-		{versionLine, "      files: [{path: /etc/systemd/system/k0sworker.service.d/a.conf, content: NetworkNamespacePath=/a}]", "conflicts"},
+		{emptySpec, "\n      provisioner: {platform: windows}", "for Linux"},
+		{emptySpec, "\n      args: ['--cri-socket=remote:unix:///run/crio.sock']", "--cri-socket"},
+		{emptySpec, "\n      preK0sCommands: [/etc/5spot-network.sh try]", "conflicts"},
+		{emptySpec, "\n      files: [{path: /etc/systemd/system/k0sworker.service.d/a.conf, content: NetworkNamespacePath=/a}]", "conflicts"},
 	} {
 		sm := manifest(t, dedicatedSample, test[0], test[1])
 		require.ErrorContains(t, ValidateNetworking(sm), test[2])

@@ -67,7 +67,7 @@ func networkRefusals() map[JoinRefusalReason]refusal {
 			"If the rules are never saved, annotate the ScheduledMachine with " + v1beta1.FirewallSavedAnnotation + "=never instead" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port, or a port of kube-router. " +
 			"For the kubelet, set --port in --kubelet-extra-args in spec.bootstrapSpec. For port 8080, " +
-			"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. For port 50051, upgrade the cluster to k0s 1.35 or later. " +
+			"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. For port 50051, upgrade the cluster to k0s 1.36 or later. " +
 			"Or ask the host's owner to free the port" + seeJournal},
 	}
 }
@@ -80,7 +80,8 @@ func otherRefusals() map[JoinRefusalReason]refusal {
 			"The machine joins when that file is deleted"},
 		HostUnchecked: {hostscripts.StatusUnchecked, "The check of the host before the join did not pass" + seeJournal},
 		OnBattery:     {hostscripts.StatusOnBattery, "The host runs on battery. The machine joins when the host is plugged in"},
-		MemoryInUse:   {hostscripts.StatusMemoryInUse, "The owner's programs leave pods less than 256Mi of memory. The machine joins when memory is free"},
+		MemoryInUse: {hostscripts.StatusMemoryInUse, "The owner's programs, or the files that they keep mapped, leave pods less than 256Mi of memory. " +
+			"The machine joins when memory is free" + seeJournal},
 		DiskFull: {hostscripts.StatusDiskFull, "The host's disk is too full for the kubelet to accept pods. " +
 			"Free some space, or lower --eviction-hard in --kubelet-extra-args in spec.bootstrapSpec" + seeJournal},
 		OtherK0s: {hostscripts.StatusOtherK0s, "The host already has a k0s that was not installed for this machine. " +

@@ -19,7 +19,8 @@ import (
 // All steps that remove a Machine. Those named delete… do it at once. Those named replace… store the
 // decision, which leads to the state leaving.
 
-// tokenLimit is how long the join token in the bootstrap data is used. It expires after 24 hours.
+// tokenLimit is how long the join token in the bootstrap data is used. Before k0smotron 2.3, which
+// renews it, it expires after 24 hours.
 const tokenLimit = 23 * time.Hour
 
 // deleteMachine deletes the Machine, unless the ScheduledMachine has changed since it was read.
@@ -83,9 +84,9 @@ func whyOutdated(ctx context.Context, s *scope) string {
 // joinSpecChanged reports whether a new Machine would join in another way. A Machine without a record
 // has no isolation, so it must not retry on a host with an owner.
 func joinSpecChanged(s *scope) bool {
-	made, known := s.machine.GetAnnotations()[v1beta1.JoinSpecAnnotation]
+	_, known := s.machine.GetAnnotations()[v1beta1.JoinSpecAnnotation]
 	mayLackIsolation := s.sm.Spec.HasOwner() && s.joinFailure() != ""
-	changed := made != k0smotron.JoinSpec(s.sm) && (known || mayLackIsolation)
+	changed := !k0smotron.HasJoinSpec(s.sm, s.machine) && (known || mayLackIsolation)
 	return changed && k0smotron.GetsJoinCheck(s.sm) && mayJoin(s.condition(v1beta1.ConditionTemplatesValid).reason)
 }
 

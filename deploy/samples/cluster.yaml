@@ -10,7 +10,7 @@ apiVersion: controlplane.cluster.x-k8s.io/v1beta2
 kind: K0smotronControlPlane
 metadata: {name: team-a-child, namespace: team-a}
 spec:
-  version: v1.36.3-k0s.2
+  version: v1.37.4-k0s.0
   service: {type: NodePort, apiPort: 30443, konnectivityPort: 30132}
   # While metrics-server has no Node, no namespace can be deleted. Remove this flag once the cluster
   # has a worker that is never lent.
@@ -20,8 +20,12 @@ spec:
     kind: ClusterConfig
     spec:
       network:
-        # Disables kube-router's metrics, which would occupy port 8080 on each workstation.
-        kuberouter: {metricsPort: 0}
+        kuberouter:
+          # Disables kube-router's metrics, which would occupy port 8080 on each workstation.
+          metricsPort: 0
+          # Disables GoBGP's admin API, which needs no login and would occupy port 50051 there.
+          # Remove this line for k0s before 1.34, whose kube-router exits on that flag.
+          extraArgs: {gobgp-admin-port: "0"}
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: RemoteCluster

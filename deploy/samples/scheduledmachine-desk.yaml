@@ -12,11 +12,12 @@ spec:
   lendWhileLocked: true
   # With the default of 12h, a brief unlock in the evening would keep the machine out all night.
   returnAfter: 1h
+  machineTemplate:
+    version: v1.37.4+k0s.0
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
-    spec:
-      version: v1.36.3+k0s.2
+    spec: {}
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine

@@ -12,11 +12,12 @@ spec:
     timezone: Europe/Zurich
   killIfCommands: ["comm:idea", "comm:fsnotifier", "com.intellij.idea.Main", "/reaper SteamLaunch"]
   afterReclaim: Return
+  machineTemplate:
+    version: v1.37.4+k0s.0
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
-      version: v1.36.3+k0s.2
       # Uses the host's /usr/local/bin/k0s. To download k0s from your server, set downloadURL instead.
       preInstalledK0s: true
       files:

@@ -18,8 +18,9 @@ spec:
       user: root
       sshKeyRef:
         name: ws-own-address-ssh
+  machineTemplate:
+    version: v1.37.4+k0s.0
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
-    spec:
-      version: v1.36.3+k0s.2
+    spec: {}

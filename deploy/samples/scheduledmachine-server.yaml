@@ -19,11 +19,12 @@ spec:
   # By default, part of the memory is kept from pods.
   memoryReserve: "0%"
   nodeDrainTimeout: 10m
+  machineTemplate:
+    version: v1.37.4+k0s.0
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
-    spec:
-      version: v1.36.3+k0s.2
+    spec: {}
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine

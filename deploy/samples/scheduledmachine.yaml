@@ -29,12 +29,13 @@ spec:
   hostIsolation: Full
   gracefulShutdownTimeout: 5m
   nodeDrainTimeout: 10m
+  machineTemplate:
+    # The k0s version of the cluster. With another minor version, the host may never join.
+    version: v1.37.4+k0s.0
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
-    spec:
-      # The k0s version of the cluster. With another minor version, the host may never join.
-      version: v1.36.3+k0s.2
+    spec: {}
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine

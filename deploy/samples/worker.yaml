@@ -5,6 +5,7 @@ kind: Machine
 metadata: {name: worker-1, namespace: team-a}
 spec:
   clusterName: team-a-child
+  version: v1.37.4+k0s.0
   bootstrap:
     configRef: {apiGroup: bootstrap.cluster.x-k8s.io, kind: K0sWorkerConfig, name: worker-1}
   infrastructureRef: {apiGroup: infrastructure.cluster.x-k8s.io, kind: RemoteMachine, name: worker-1}
@@ -12,8 +13,7 @@ spec:
 apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
 kind: K0sWorkerConfig
 metadata: {name: worker-1, namespace: team-a}
-spec:
-  version: v1.36.3+k0s.2
+spec: {}
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: RemoteMachine

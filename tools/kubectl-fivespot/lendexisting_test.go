@@ -41,7 +41,7 @@ func TestLend_NamesOnlyTheFieldsThatItsFlagsWouldChange(t *testing.T) {
 		"--timezone=Asia/Tokyo":                                      "spec.schedule.timezone",
 		"--timezone=Asia/Tokyo --dry-run=server":                     "spec.schedule.timezone",
 		"--programs=comm:idea --labels=team=a":                       "metadata.labels.team, spec.killIfCommands",
-		"--k0s-version=1.34.2":                                       "spec.bootstrapSpec.spec.version",
+		"--k0s-version=1.34.2":                                       "spec.machineTemplate.version",
 		"--k0s-preinstalled":                                         "spec.bootstrapSpec.spec.preInstalledK0s",
 		"--image-bundle=/opt/k0s/images.tar":                         "spec.bootstrapSpec.spec.files",
 		"--ssh-user=kim":                                             "spec.infrastructureSpec.spec.user",

@@ -130,7 +130,7 @@ func TestLend_ReadsDays(t *testing.T) {
 
 func TestLend_CopiesNoValueOfOneHost(t *testing.T) {
 	with := func(flag string) string {
-		return like(t, "version: v1.36.3+k0s.2", `args: ['--kubelet-extra-args="`+flag+`"']`)
+		return like(t, "spec: {}", `spec: {args: ['--kubelet-extra-args="`+flag+`"']}`)
 	}
 	for flag, copied := range map[string]bool{
 		"--node-ip=192.0.2.7": false, "--node-ip 2001:db8::7": false, "--hostname-override=ws-1": false, "--provider-id=rack://7": false,

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -44,13 +45,12 @@ func (p *plugin) model(ctx context.Context, o *lendOptions) (lend.Model, error) 
 
 // setFields applies the flags that each stand for one field.
 func (o *lendOptions) setFields(model lend.Model) error {
-	if err := o.setNetworking(model); err != nil {
+	if err := cmp.Or(o.setNetworking(model), model.SetVersion(inventory.Clean(o.k0sVersion))); err != nil {
 		return err
 	}
 	return model.Set(map[string]any{
-		"clusterName":                strings.ToLower(inventory.Clean(o.cluster)),
-		"bootstrapSpec.spec.version": lend.K0sVersion(inventory.Clean(o.k0sVersion)),
-		"killIfCommands":             o.entries(),
+		"clusterName":    strings.ToLower(inventory.Clean(o.cluster)),
+		"killIfCommands": o.entries(),
 	})
 }
 

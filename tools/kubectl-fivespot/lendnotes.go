@@ -154,7 +154,7 @@ func (o *lendOptions) versionNotes() []string {
 	if version := lend.K0sVersion(inventory.Clean(o.k0sVersion)); version == "" || regexp.MustCompile(`^v\d+\.\d+\.\d+`).MatchString(version) {
 		return nil
 	}
-	return []string{fmt.Sprintf("Warning: --k0s-version %.40q cannot be downloaded; give a release of k0s, for example v1.36.3+k0s.2.", o.k0sVersion)}
+	return []string{fmt.Sprintf("Warning: --k0s-version %.40q cannot be downloaded; give a release of k0s, for example v1.37.4+k0s.0.", o.k0sVersion)}
 }
 
 // keptNotes points out that --for has opened machines to which the template did not apply.

@@ -61,7 +61,7 @@ func TestLend_RefusesInvalidSourcesInOneSentence(t *testing.T) {
 		"absolute path":      {"--image-bundle=images.tar", "--image-bundle=/opt/%h", "--image-bundle=/a\nExecStartPre=/bin/id", "--image-bundle=/a,/b", `--image-bundle=C:\a.tar`},
 		"hidden from k0s":    {"--image-bundle=/home/me/a.tar", "--image-bundle=/opt/../var/lib/k0s/a.tar"},
 		"cannot be combined": {"--k0s-preinstalled|--k0s-url=https://a/k0s"},
-		"has --data-dir":     {"--image-bundle=/opt/a.tar|" + like(t, "version: v1.36.3+k0s.2", "args: [--data-dir=/srv]")},
+		"has --data-dir":     {"--image-bundle=/opt/a.tar|" + like(t, "spec: {}", "spec: {args: [--data-dir=/srv]}")},
 	} {
 		for _, input := range inputs {
 			manifest, notes := lendOffline(t, strings.Split(input, "|")...)

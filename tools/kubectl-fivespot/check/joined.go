@@ -35,8 +35,8 @@ func (c *Checker) joinedHosts(ctx context.Context) func(*machine) []Finding {
 }
 
 func (c *Checker) joined(ctx context.Context, sm *machine, m *unstructured.Unstructured) []Finding {
-	hash, knowsIsolation := m.GetAnnotations()[v1beta1.JoinSpecAnnotation]
-	if hash == k0smotron.JoinSpec(sm) {
+	_, knowsIsolation := m.GetAnnotations()[v1beta1.JoinSpecAnnotation]
+	if k0smotron.HasJoinSpec(sm, m) {
 		return nil
 	}
 	lacking, err := c.lacking(ctx, sm, m)

@@ -35,11 +35,20 @@ func (c *Checker) K0sVersions(ctx context.Context, machines []v1beta1.ScheduledM
 // k0sVersion only warns, because workers are older than their cluster during an upgrade, and a command in
 // the template may install another k0s.
 func k0sVersion(sm *machine, ofCluster string) []Finding {
-	ofMachine, downloads := downloadedVersion(sm)
+	deprecated, downloads := bootstrapVersion(sm)
+	current := lend.K0sVersion(cmp.Or(sm.Spec.MachineTemplate, &v1beta1.MachineTemplate{}).Version)
+	ofMachine := cmp.Or(deprecated, current)
 	wanted, given := minorOf(ofCluster), minorOf(ofMachine)
 	next := correctVersion(sm, ofCluster)
 	switch {
-	case !downloads, wanted == "":
+	case !downloads:
+		return nil
+	case given != "" && minorOf(current) != "" && ofMachine != current:
+		if wanted == "" || wanted == minorOf(current) {
+			next = correctVersion(sm, current)
+		}
+		return warning("spec.bootstrapSpec.spec.version "+deprecated+" overrides spec.machineTemplate.version "+current, next)
+	case wanted == "":
 		return nil
 	case ofMachine == "":
 		return warning("no k0s version is set, so each join installs the newest k0s, which may not fit the cluster's "+ofCluster, next)
@@ -57,15 +66,16 @@ func correctVersion(sm *machine, wanted string) string {
 		otherFormat = "io.containerd.cri.v1."
 	}
 	if bytes.Contains(sm.Spec.BootstrapSpec.Spec.Raw, []byte(otherFormat)) {
-		return "kubectl edit sm NAME" + inNamespace + " --field-manager=5spot # set version: " + wanted +
-			", and change the format of the containerd settings; see docs/guides/offline.md#a-registry-mirror"
+		return "kubectl edit sm NAME" + inNamespace + " --field-manager=5spot # set machineTemplate.version to " + wanted +
+			", remove any version from bootstrapSpec.spec, and change the format of the containerd settings; see docs/guides/offline.md#a-registry-mirror"
 	}
-	return fmt.Sprintf(`kubectl patch sm NAME%s --type=merge --field-manager=5spot -p '{"spec":{"bootstrapSpec":{"spec":{"version":%q}}}}'`, inNamespace, wanted)
+	patch := fmt.Sprintf(`{"spec":{"machineTemplate":{"version":%q},"bootstrapSpec":{"spec":{"version":null}}}}`, wanted)
+	return "kubectl patch sm NAME" + inNamespace + " --type=merge --field-manager=5spot -p '" + patch + "'"
 }
 
-// downloadedVersion returns the version that k0smotron asks the download site of k0s for. downloads is
-// false if the host gets k0s from elsewhere, because k0smotron then ignores the version.
-func downloadedVersion(sm *machine) (release string, downloads bool) {
+// bootstrapVersion returns the deprecated version of the K0sWorkerConfig, which overrides the Machine's.
+// downloads is false if the host gets k0s from elsewhere, because k0smotron then ignores both.
+func bootstrapVersion(sm *machine) (release string, downloads bool) {
 	var spec struct {
 		Version, DownloadURL string
 		PreInstalledK0s      bool
@@ -73,8 +83,7 @@ func downloadedVersion(sm *machine) (release string, downloads bool) {
 	if sm.Spec.BootstrapSpec.Kind != "K0sWorkerConfig" || json.Unmarshal(sm.Spec.BootstrapSpec.Spec.Raw, &spec) != nil {
 		return "", false
 	}
-	release = cmp.Or(spec.Version, cmp.Or(sm.Spec.MachineTemplate, &v1beta1.MachineTemplate{}).Version)
-	return lend.K0sVersion(release), !spec.PreInstalledK0s && (spec.DownloadURL == "" || spec.DownloadURL == "https://get.k0s.sh")
+	return lend.K0sVersion(spec.Version), !spec.PreInstalledK0s && (spec.DownloadURL == "" || spec.DownloadURL == "https://get.k0s.sh")
 }
 
 // minorOf returns v1.36 for v1.36.3+k0s.2. It returns "" for any text that is not a version, which

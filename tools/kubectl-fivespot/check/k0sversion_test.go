@@ -24,7 +24,10 @@ func TestK0sVersion(t *testing.T) {
 		"none":                      {`{}`, "", cluster, newest},
 		"the Machine's fits":        {`{}`, "v1.36.3", cluster, ""},
 		"the Machine's differs":     {`{}`, "v1.35.3", cluster, other},
-		"the template's wins":       {`{"version":"v1.36.3"}`, "v1.35.3", cluster, ""},
+		"both are equal":            {`{"version":"v1.36.3+k0s.0"}`, "v1.36.3", cluster, ""},
+		"the template's wins":       {`{"version":"v1.36.3"}`, "v1.35.3", cluster, "v1.36.3+k0s.0 overrides"},
+		"an upgrade has no effect":  {`{"version":"v1.36.1"}`, cluster, "", "overrides spec.machineTemplate.version " + cluster},
+		"the Machine's is for bash": {`{"version":"v1.36.1"}`, "v1.36.3'; id #", "", ""},
 		"preinstalled":              {`{"preInstalledK0s":true}`, "", cluster, ""},
 		"from the user's server":    {`{"version":"v1.35.0","downloadURL":"https://example.org/k0s"}`, "", cluster, ""},
 		"from the default server":   {`{"downloadURL":"https://get.k0s.sh"}`, "", cluster, newest},
@@ -44,7 +47,7 @@ func TestK0sVersion(t *testing.T) {
 		require.Len(t, found, 1, name)
 		require.Equal(t, Warning, found[0].Level, name)
 		require.Contains(t, found[0].Message, tt.want, name)
-		require.Contains(t, found[0].Next, `"version":"`+cluster+`"`, name)
+		require.Contains(t, found[0].Next, `{"machineTemplate":{"version":"`+cluster+`"},"bootstrapSpec":{"spec":{"version":null}}}`, name)
 
 		sm.Spec.BootstrapSpec.Kind = "KubeadmConfig"
 		require.Empty(t, k0sVersion(sm, tt.ofCluster), name)

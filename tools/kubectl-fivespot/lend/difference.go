@@ -41,7 +41,7 @@ func (m *Machine) Difference(applyFlags func(Model) error) (Difference, error) {
 	if len(m.host.Labels) > 0 {
 		wanted.SetLabels(labels.Merge(stored.GetLabels(), m.host.Labels))
 	}
-	if err := cmp.Or(wanted.Set(hostFields(m.host)), applyFlags(wanted)); err != nil {
+	if err := cmp.Or(wanted.Set(hostFields(m.host)), applyFlags(wanted), wanted.keepVersionOf(stored)); err != nil {
 		return Difference{}, err
 	}
 	d := Difference{

@@ -45,7 +45,7 @@ func Sample() (Model, error) {
 	if err != nil {
 		return Model{}, err
 	}
-	model.remove("clusterName", "bootstrapSpec.spec.version", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone", "killIfCommands")
+	model.remove("clusterName", "machineTemplate", "infrastructureSpec.spec.sshKeyRef", "schedule.timezone", "killIfCommands")
 	model.SetNamespace("")
 	return model, nil
 }
@@ -163,14 +163,14 @@ func (m Model) Discover(ctx context.Context, c client.Client, namespace string) 
 		if name := m.Field("clusterName"); name != cluster.GetName() && (name != "" || len(clusters.Items) > 1) {
 			continue
 		}
-		k0s := m.Field("bootstrapSpec.spec.version")
+		k0s := m.version()
 		if k0s == "" {
 			k0s = controlPlaneVersion(ctx, c, Model{&cluster})
 		}
 		if k0s == "" {
-			return fmt.Errorf("the version of Cluster %s is unknown; give --k0s-version, for example v1.36.3+k0s.2", cluster.GetName())
+			return fmt.Errorf("the version of Cluster %s is unknown; give --k0s-version, for example v1.37.4+k0s.0", cluster.GetName())
 		}
-		return m.Set(map[string]any{"clusterName": cluster.GetName(), "bootstrapSpec.spec.version": K0sVersion(k0s)})
+		return cmp.Or(m.Set(map[string]any{"clusterName": cluster.GetName()}), m.SetVersion(k0s))
 	}
 	if len(names) == 0 {
 		return fmt.Errorf("namespace %s has no Cluster; select the child cluster's namespace with -n", namespace)

@@ -122,7 +122,7 @@ func (m Model) useMirror(typed string) error {
 	if err != nil {
 		return err
 	}
-	k0s, err := version.ParseGeneric(m.Field("bootstrapSpec.spec.version"))
+	k0s, err := version.ParseGeneric(m.version())
 	if err != nil {
 		return errors.New("--registry-mirror depends on the version of k0s, which is unknown; give --k0s-version")
 	}

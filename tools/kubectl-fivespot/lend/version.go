@@ -1,0 +1,38 @@
+package lend
+
+import (
+	"cmp"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// Paths of the version of k0s below spec. k0smotron 2.3 deprecates the second, which wins if both are set.
+const (
+	machineVersion   = "machineTemplate.version"
+	bootstrapVersion = "bootstrapSpec.spec.version"
+)
+
+// version returns the version of k0s that a host gets, or "".
+func (m Model) version() string { return cmp.Or(m.Field(bootstrapVersion), m.Field(machineVersion)) }
+
+// SetVersion sets the version of k0s, unless it is "", and removes the field that would override it.
+func (m Model) SetVersion(version string) error {
+	if version == "" {
+		return nil
+	}
+	m.remove(bootstrapVersion)
+	return m.Set(map[string]any{machineVersion: K0sVersion(version)})
+}
+
+// keepVersionOf undoes SetVersion in a copy of stored if both select the same k0s.
+func (m Model) keepVersionOf(stored Model) error {
+	if K0sVersion(m.version()) != K0sVersion(stored.version()) {
+		return nil
+	}
+	fields := map[string]any{}
+	for _, path := range []string{"machineTemplate", bootstrapVersion} {
+		m.remove(path)
+		fields[path], _, _ = unstructured.NestedFieldNoCopy(stored.Object, inSpec(path)...)
+	}
+	return m.Set(fields)
+}
