@@ -31,6 +31,9 @@ const (
 	// up. If they change before the Machine has had a Node, it is created again. On the bootstrap and
 	// infrastructure objects it is a hash of their spec as it was created.
 	JoinSpecAnnotation = "5spot.finos.org/join-spec"
+	// HostScriptsAnnotation is on the Machine; its value is a hash of the scripts that its host gets. A
+	// Machine whose join fails is created again if it has another hash, or none.
+	HostScriptsAnnotation = "5spot.finos.org/host-scripts"
 	// RegisteredTaintsAnnotation is on the Machine and its bootstrap object; it lists those of
 	// spec.nodeTaints with which the Node registers. The controller owns them on the Node.
 	RegisteredTaintsAnnotation = "5spot.finos.org/registered-taints"

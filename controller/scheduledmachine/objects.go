@@ -19,6 +19,7 @@ import (
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 )
 
@@ -43,6 +44,9 @@ func (r *Reconciler) ensureObjects(ctx context.Context, s *scope, checks k0smotr
 	record := labels.Set{
 		v1beta1.AddressAnnotation: loginAddress(infrastructure), v1beta1.JoinSpecAnnotation: k0smotron.JoinSpec(s.sm),
 		v1beta1.HostKeyAnnotation: s.host.Proven.String(), v1beta1.KubeletPortAnnotation: hostprobe.KubeletPort(s.sm),
+	}
+	if k0smotron.GetsJoinCheck(s.sm) {
+		record[v1beta1.HostScriptsAnnotation] = hostscripts.Hash()
 	}
 	if network := k0smotron.DescribePodNetwork(checks.PodNetwork); network != "" {
 		record[v1beta1.PodNetworkAnnotation] = network

@@ -12,6 +12,7 @@ import (
 	"5spot.finos.org/node-reclaim/controller/capi"
 	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostprobe"
+	"5spot.finos.org/node-reclaim/controller/hostscripts"
 	"5spot.finos.org/node-reclaim/controller/k0smotron"
 	"5spot.finos.org/node-reclaim/controller/repair"
 )
@@ -22,6 +23,9 @@ import (
 // tokenLimit is how long the join token in the bootstrap data is used. Before k0smotron 2.3, which
 // renews it, it expires after 24 hours.
 const tokenLimit = 23 * time.Hour
+
+// scriptsChanged is the cause that all refusing hosts have at once after an upgrade of the controller.
+const scriptsChanged = "The host scripts have changed"
 
 // deleteMachine deletes the Machine, unless the ScheduledMachine has changed since it was read.
 func (r *Reconciler) deleteMachine(ctx context.Context, s *scope) (wait, error) {
@@ -55,6 +59,9 @@ func (r *Reconciler) deleteOutdatedMachine(ctx context.Context, s *scope) (wait,
 	if away, err := r.probeHost(ctx, s); err != nil || away.message != "" {
 		return wait{until: away.until}, err
 	}
+	if cause == scriptsChanged && !r.takeRetryTurn(s) {
+		return wait{}, nil // followJoin requeues the machine
+	}
 	ctrl.LoggerFrom(ctx).Info("Creating the Machine again before its host has joined", "cause", cause)
 	return wait{message: cause + ", so the Machine is created again"}, capi.DeleteMachine(ctx, r.Client, key(s.sm), s.machine.GetUID())
 }
@@ -76,6 +83,8 @@ func whyOutdated(ctx context.Context, s *scope) string {
 		return "The host's firewall must now be tested"
 	case s.machineAge() > tokenLimit:
 		return "The join token is too old"
+	case hasOtherScripts(s) && s.replaceable(ctx) && !mayHaveNode(ctx, s):
+		return scriptsChanged
 	default:
 		return ""
 	}
@@ -88,6 +97,18 @@ func joinSpecChanged(s *scope) bool {
 	mayLackIsolation := s.sm.Spec.HasOwner() && s.joinFailure() != ""
 	changed := !k0smotron.HasJoinSpec(s.sm, s.machine) && (known || mayLackIsolation)
 	return changed && k0smotron.GetsJoinCheck(s.sm) && mayJoin(s.condition(v1beta1.ConditionTemplatesValid).reason)
+}
+
+// hasOtherScripts reports whether a new Machine could be created, and would give its host other scripts.
+func hasOtherScripts(s *scope) bool {
+	differs := s.machine.GetAnnotations()[v1beta1.HostScriptsAnnotation] != hostscripts.Hash()
+	return differs && mayJoin(s.condition(v1beta1.ConditionTemplatesValid).reason)
+}
+
+// takeRetryTurn reports whether a Machine may be deleted now in place of its next retry. Its clean-up takes
+// a worker of the provider, as a retry does. A host that was woken could fall asleep while others go first.
+func (r *Reconciler) takeRetryTurn(s *scope) bool {
+	return r.Joins.mayRetry(s.now) || wakeRecord(&s.sm.Status).Attempts > 0
 }
 
 // mayHaveNode reports whether a Node of a Machine without a nodeRef may exist, as after a restore.
