@@ -37,8 +37,12 @@ func TestJoinCommand_OverSSH(t *testing.T) {
 	guest.User, guest.UseSudo = "guest", true
 	sudoScript := sudo
 	sudoScript.CommandsAsScript = true
+	release210 := sudoScript
+	release210.Release210 = true
 
-	for name, host := range map[string]sshhost.Host{"plain": root, "as a script": script, "with sudo": sudo, "as a script with sudo": sudoScript} {
+	for name, host := range map[string]sshhost.Host{
+		"plain": root, "as a script": script, "with sudo": sudo, "as a script with sudo": sudoScript, "like k0smotron 2.1.0": release210,
+	} {
 		for _, version := range []string{"v1beta1", "v1beta2"} {
 			t.Run(name+" "+version, func(t *testing.T) {
 				join := func() error { return provision(t, host, version) }

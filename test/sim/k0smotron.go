@@ -15,7 +15,8 @@ const (
 	remoteMachineFinalizer = "remotemachine.k0smotron.io/finalizer"
 	// remoteWorkers is how many hosts k0smotron is at work on at once. The others wait.
 	remoteWorkers = 5
-	// tokenLife is how long the bootstrap data let a host join. They are created right after the Machine.
+	// tokenLife is how long the bootstrap data let a host join unless their token is renewed. They are
+	// created right after the Machine.
 	tokenLife = 24 * time.Hour
 	// messageDelay is the time between the two writes of a failure.
 	messageDelay = 100 * time.Millisecond
@@ -98,16 +99,21 @@ func (k *k0smotron) backoff(name string) time.Duration {
 }
 
 // noteFailure writes a failed attempt into the RemoteMachine: first the condition, and then the
-// message in a second request.
+// message in a second request. A new message starts the next attempt at once.
 func (k *k0smotron) noteFailure(name, failure string) {
 	k.write(name, func(remote *unstructured.Unstructured) { setJoinCondition(remote, "False", "See the controller's log") })
 	if k.w.options.NoFailureMessage {
 		return
 	}
 	k.w.loop.After(messageDelay, func() {
+		isNew := false
 		k.write(name, func(remote *unstructured.Unstructured) {
+			isNew = text(remote, "status", "deprecated", "v1beta1", "failureMessage") != failure
 			set(remote, failure, "status", "deprecated", "v1beta1", "failureMessage")
 		})
+		if _, running := k.running[name]; isNew && !running && !k.w.options.K0smotron210 {
+			k.enqueue(name)
+		}
 	})
 }
 

@@ -62,8 +62,9 @@ func (h *Host) Key() hostprobe.Key {
 	return hostprobe.Key{Type: "ssh-ed25519", Fingerprint: "SHA256:" + base64.RawStdEncoding.EncodeToString(hash[:])}
 }
 
-// dial connects to a host. TCP repeats its first packet after 1, 2, 4 … seconds; k0smotron sets no
-// limit, so a worker is lost for two minutes on a host that drops packets.
+// dial connects to a host. TCP repeats its first packet after 1, 2, 4 … seconds; before 2.3.2,
+// k0smotron sets no limit, so a worker is lost for two minutes on a host that drops packets. That worse
+// case is simulated for every release.
 func (k *k0smotron) dial(address string, again time.Duration, connected func(*Host), failed func(string)) {
 	const last = 64 * time.Second
 	switch h := k.w.byAddress[address]; {
@@ -107,7 +108,7 @@ func (k *k0smotron) join(h *Host, machine *unstructured.Unstructured) {
 		case h.has(NoSudo):
 			failed("failed to upload file: permission denied")
 		case status != 0:
-			failed(fmt.Sprintf("Process exited with status %d", status))
+			failed(k.exited(status))
 		case h.k0s == nil:
 			install()
 		case !asksHost(config):
@@ -120,6 +121,20 @@ func (k *k0smotron) join(h *Host, machine *unstructured.Unstructured) {
 			}, failed)
 		}
 	}, failed)
+}
+
+// exited returns the error of the product's check.
+func (k *k0smotron) exited(status int) string {
+	message := fmt.Sprintf("Process exited with status %d", status)
+	if k.w.options.K0smotron210 {
+		return message
+	}
+	return message + " (This machine does not join its cluster: text of the host)"
+}
+
+// hasValidToken reports whether the join token of a Machine has been renewed, or is still valid without that.
+func (k *k0smotron) hasValidToken(machine *unstructured.Unstructured) bool {
+	return !k.w.options.K0smotron210 || time.Since(machine.GetCreationTimestamp().Time) < tokenLife
 }
 
 // refusal returns the exit status of the product's check.
@@ -162,7 +177,7 @@ func (k *k0smotron) install(h *Host, machine, config *unstructured.Unstructured)
 	h.Note("k0smotron: k0s installed and started")
 	h.k0s = &k0s{
 		h: h, machine: name, config: config, providerID: "remote-machine://" + h.address + ":22",
-		credential: time.Since(machine.GetCreationTimestamp().Time) < tokenLife && !h.has(TokenExpired), mounts: map[types.UID]string{},
+		credential: k.hasValidToken(machine) && !h.has(TokenExpired), mounts: map[types.UID]string{},
 	}
 	if asksHost(config) && !h.has(NoGuard) {
 		h.k0s.guard = newGuard(h)

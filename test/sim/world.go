@@ -40,6 +40,8 @@ type Options struct {
 	Faults bool
 	// NoFailureMessage simulates a k0smotron without that deprecated field of the RemoteMachine.
 	NoFailureMessage bool
+	// K0smotron210 simulates that release in place of 2.3.5. It renews no join token, and reports no stderr.
+	K0smotron210 bool
 	// Trace is the machine of which the story has every request and log line.
 	Trace string
 	// Plant is optional.

@@ -1,6 +1,6 @@
 // Package stubk0smotron replaces k0smotron's two controllers, and the hosts that they access over
 // SSH, so that Cluster API's real core manager can create and delete Machines without a host. It
-// behaves like k0smotron 2.x, as measured, and does not depend on the product.
+// behaves like k0smotron 2.3.5, and does not depend on the product.
 //
 //	err := stubk0smotron.SetupWithManager(mgr, stubk0smotron.Options{HostStopTime: 3 * time.Second})
 //	err = stubk0smotron.CreateCluster(ctx, c, types.NamespacedName{Namespace: "team-a", Name: "child"}, kubeconfig)
@@ -31,15 +31,15 @@
 // K0sWorkerConfig, k0s on the host, and the clean-up commands, whose errors are only logged. The
 // join token contains the kubelet's credential. With k0smotron, the kubelet requests one. If a
 // command of the join fails, the RemoteMachine gets the failure message. The next attempt follows
-// after a change of the RemoteMachine, or after the delays that were measured. The Node gets its
-// provider ID up to a second after its registration.
+// after a change of the RemoteMachine, which includes a new failure message, or after the delays
+// that were measured. The Node gets its provider ID up to a second after its registration.
 //
 // # Not implemented
 //
-// SSH for all other hosts, containers, DaemonSet and mirror pods, pools, useSystemHostname,
-// restores, options of a RemoteMachine other than address, port, key and clean-up, provision
-// jobs, the delay between a simulated Node's registration and its provider ID, and the scheduler and
-// controller manager of the child cluster. The not-ready taint of a new Node is therefore never
-// removed. The hosts are kept in memory: after a restart of the stub, a host that had joined sends
-// no heartbeats.
+// SSH for all other hosts, containers, DaemonSet and mirror pods, pools, useSystemHostname, files
+// from Secrets, the renewal of tokens (which test/sim has), restores, options of a RemoteMachine
+// other than address, port, key and clean-up, provision jobs, the delay between a simulated Node's
+// registration and its provider ID, and the scheduler and controller manager of the child cluster.
+// The not-ready taint of a new Node is therefore never removed. The hosts are kept in memory: after
+// a restart of the stub, a host that had joined sends no heartbeats.
 package stubk0smotron

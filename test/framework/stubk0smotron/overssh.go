@@ -116,6 +116,7 @@ func filesOf(config *unstructured.Unstructured) []sshhost.File {
 		file := &unstructured.Unstructured{Object: item.(map[string]any)}
 		files = append(files, sshhost.File{
 			Path: stringField(file, "path"), Content: stringField(file, "content"), Permissions: stringField(file, "permissions"),
+			Owner: stringField(file, "owner"), Encoding: stringField(file, "encoding"), Append: file.Object["append"] == true,
 		})
 	}
 	return files

@@ -1,22 +1,29 @@
-// Package sshhost runs commands on a host over SSH, like k0smotron 2.x: it writes files and runs
+// Package sshhost runs commands on a host over SSH, like k0smotron 2.3.5: it writes files and runs
 // commands to provision a host, and runs the clean-up commands on delete. The caller provides the
 // commands.
 //
-// Like k0smotron, it uses no timeout for connections and does not check host keys. A command has a
-// terminal, and its error contains only the exit status.
+// Like k0smotron, it does not check host keys, and gives commands no timeout. [Host.Release210] selects
+// the behaviour of 2.1.0 instead.
 package sshhost
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"path"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/crypto/ssh"
+)
+
+const (
+	// connectTimeout limits the lookup, the connection and the login together.
+	connectTimeout = 10 * time.Second
+	// stderrBytes is how much of a command's stderr its error has.
+	stderrBytes = 100
 )
 
 // Host is a machine with an SSH server, as described by a RemoteMachine.
@@ -32,11 +39,10 @@ type Host struct {
 	// written to WorkingDir.
 	CommandsAsScript bool
 	WorkingDir       string
-}
-
-// File is a file to write. Permissions are octal; empty means 0644.
-type File struct {
-	Path, Content, Permissions string
+	// Release210 imitates k0smotron 2.1.0. A new directory then gets the mode of its file, Owner, Encoding
+	// and Append of a file are unknown, and the script is k0s_install.sh. Connecting has no timeout. A
+	// command has a terminal, and its error contains only the exit status.
+	Release210 bool
 }
 
 // Provision writes the files, then runs the commands. It stops at the first failure.
@@ -47,8 +53,11 @@ func (h Host) Provision(ctx context.Context, files []File, commands []string) er
 	}
 	defer s.close()
 	if h.CommandsAsScript {
-		script := path.Join(h.WorkingDir, "k0s_install.sh")
-		files = append(files, File{script, "#!/bin/sh\nset -e\n\n" + strings.Join(commands, "\n") + "\n", "0700"})
+		script := path.Join(h.WorkingDir, "bootstrap.sh")
+		if h.Release210 {
+			script = path.Join(h.WorkingDir, "k0s_install.sh")
+		}
+		files = append(files, File{Path: script, Content: "#!/bin/sh\nset -e\n\n" + strings.Join(commands, "\n") + "\n", Permissions: "0700"})
 		commands = []string{script}
 	}
 	for _, file := range files {
@@ -81,7 +90,7 @@ func (h Host) CleanUp(ctx context.Context, commands []string, log func(command, 
 // session is an open connection.
 type session struct {
 	client *ssh.Client
-	sudo   bool
+	host   Host
 	close  func()
 }
 
@@ -90,13 +99,18 @@ func (h Host) connect(ctx context.Context) (*session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("failed to parse ssh key: %w", err)
 	}
-	// The connection ends with the context, which k0smotron's does not. Otherwise a test could not
+	var deadline time.Time
+	if !h.Release210 {
+		deadline = time.Now().Add(connectTimeout)
+	}
+	// The connection ends with the context, which that of 2.1.0 does not. Otherwise a test could not
 	// end before the kernel's timeout.
-	connection, err := (&net.Dialer{}).DialContext(ctx, "tcp", net.JoinHostPort(h.Address, strconv.Itoa(h.Port)))
+	connection, err := (&net.Dialer{Deadline: deadline}).DialContext(ctx, "tcp", net.JoinHostPort(h.Address, strconv.Itoa(h.Port)))
 	if err != nil {
 		return nil, fmt.Errorf("failed to connect to host: %w", err)
 	}
 	stop := context.AfterFunc(ctx, func() { _ = connection.Close() })
+	_ = connection.SetDeadline(deadline) // fails only if the connection is closed
 	handshake, channels, requests, err := ssh.NewClientConn(connection, connection.RemoteAddr().String(), &ssh.ClientConfig{
 		User: h.User, Auth: []ssh.AuthMethod{ssh.PublicKeys(signer)}, HostKeyCallback: ssh.InsecureIgnoreHostKey(), //nolint:gosec // as k0smotron
 	})
@@ -104,28 +118,26 @@ func (h Host) connect(ctx context.Context) (*session, error) {
 		stop()
 		return nil, fmt.Errorf("failed to connect to host: %w", err) // NewClientConn has closed the connection
 	}
+	_ = connection.SetDeadline(time.Time{})
 	client := ssh.NewClient(handshake, channels, requests)
-	return &session{client: client, sudo: h.UseSudo, close: func() { stop(); _ = client.Close() }}, nil
+	return &session{client: client, host: h, close: func() { stop(); _ = client.Close() }}, nil
 }
 
-// write creates the directory with the permissions of the file if it does not exist, like
-// k0smotron.
-func (s *session) write(file File) error {
-	mode := cmp.Or(file.Permissions, "0644")
-	target, directory := quote(file.Path), quote(path.Dir(file.Path))
-	for _, command := range []string{
-		fmt.Sprintf("[ -d %s ] || install -d -m %s %[1]s", directory, mode),
-		fmt.Sprintf("[ -e %s ] || install -m %s /dev/null %[1]s", target, mode),
-	} {
-		if _, err := s.run(command); err != nil {
-			return err
-		}
-	}
-	return s.exec("dd of="+target, func(x *ssh.Session) { x.Stdin = strings.NewReader(file.Content) })
-}
-
-// run runs a command on a terminal and returns what it printed.
+// run runs a command and returns its stdout. The error has the beginning of its stderr.
 func (s *session) run(command string) (output string, err error) {
+	if s.host.Release210 {
+		return s.runOnTerminal(command)
+	}
+	var stdout, stderr bytes.Buffer
+	err = s.exec(command, func(x *ssh.Session) { x.Stdout, x.Stderr = &stdout, &stderr })
+	if text := strings.TrimSpace(stderr.String()); err != nil && text != "" {
+		err = fmt.Errorf("%w (%s)", err, text[:min(len(text), stderrBytes)])
+	}
+	return stdout.String(), err
+}
+
+// runOnTerminal runs a command and returns all that it printed.
+func (s *session) runOnTerminal(command string) (output string, err error) {
 	var printed bytes.Buffer
 	err = s.exec(command, func(x *ssh.Session) {
 		x.Stdout, x.Stderr = &printed, &printed
@@ -141,7 +153,10 @@ func (s *session) exec(command string, prepare func(*ssh.Session)) error {
 	}
 	defer func() { _ = x.Close() }() // fails if the command has ended
 	prepare(x)
-	if s.sudo {
+	if !s.host.Release210 {
+		command = "/bin/sh -c " + quote(command)
+	}
+	if s.host.UseSudo {
 		command = `sudo -n -- "${SHELL:-sh}" -c ` + quote(command)
 	}
 	if err := x.Run(command); err != nil {
