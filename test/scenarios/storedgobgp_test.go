@@ -26,6 +26,7 @@ func (d hostFixture) refuseAndLoad(spec, fixture string) {
 	d.add(spec).w.Pass(3 * time.Minute)
 	d.w.StopController()
 	d.load(fixture)
+	d.recordPresentScripts()
 }
 
 func TestStoredGoBGPPort_MachineOfAServerIsKeptUntilThePortIsTurnedOff(t *testing.T) {

@@ -27,6 +27,7 @@ func TestStoredPodNetwork_MachineIsKeptUntilTheNetworkChanges(t *testing.T) {
 		d.add("").w.Pass(3 * time.Minute)
 		d.w.StopController()
 		d.load("2.0.2/objects/port-in-use.yaml")
+		d.recordPresentScripts()
 		stored := d.Machine().GetUID()
 
 		d.w.StartController(sim.Flags{})

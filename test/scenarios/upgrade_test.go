@@ -86,8 +86,9 @@ func TestUpgrade_ChangesNoState(t *testing.T) {
 	eachStored(t, "*", func(t *testing.T, d hostFixture, fixture, state string) {
 		before, records, machine := d.standing(), d.records(), d.SM().Status.MachineRef
 		d.w.StartController(sim.Flags{})
-		// Since 2.0.0 the default isolation is Full, so a host that is up and has not joined gets a new Machine.
-		renewed := stored.Before2(fixture) && slices.Contains([]string{"joining", "refusing", "unfit"}, state)
+		// A host that is up and refuses gets a new Machine with the present scripts. Since 2.0.0 the default
+		// isolation is Full, so a join of an earlier release also begins again.
+		renewed := slices.Contains([]string{"refusing", "unfit"}, state) || stored.Before2(fixture) && state == "joining"
 		if renewed {
 			d.w.Pass(5 * time.Minute)
 			d.await("the state is back", func() bool { return reflect.DeepEqual(before, d.standing()) })
