@@ -49,7 +49,7 @@ func TestSync_RunsToItsEndAfterASignal(t *testing.T) {
 			return ""
 		}
 		code := Run(signaled(t), h.env, []string{"sync"})
-		<-time.After(time.Hour) // lets an abandoned command end
+		synctest.Sleep(time.Hour) // lets an abandoned command end
 		require.Equal(t, ExitUsage, code, &h.err)
 		require.Contains(t, h.err.String(), "NODE_NAME and POD_NAMESPACE must be set")
 	})

@@ -212,7 +212,7 @@ func TestFile_DoesNotReadATruncatedFile(t *testing.T) {
 		f.wantCommand("java")
 		write(t, path, "")
 		events <- fsnotify.Event{}
-		<-time.After(readDelay / 2)
+		synctest.Sleep(readDelay / 2)
 		write(t, path, idea)
 		f.wantCommand("idea")
 	})

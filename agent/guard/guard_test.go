@@ -32,7 +32,7 @@ func TestSignal_WaitsForAGuardThatRestarts(t *testing.T) {
 
 		result := make(chan error)
 		go func() { result <- g.Signal(t.Context(), "manual: two\nlines") }()
-		<-time.After(30*time.Second + time.Millisecond)
+		synctest.Sleep(30*time.Second + time.Millisecond)
 		pipe, err := os.OpenFile(g.Root+pipePath, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 		require.NoError(t, err)
 		defer pipe.Close()

@@ -52,7 +52,7 @@ func (g *fakeGuard) NodeDeleted(uid string) error {
 
 // secondsAfter lets an hour pass, and returns how long after start each signal came.
 func (g *fakeGuard) secondsAfter(start time.Time) (seconds []int) {
-	<-time.After(time.Hour)
+	synctest.Sleep(time.Hour)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, at := range g.signals {
@@ -97,7 +97,7 @@ func TestEscalation_FollowsTheRequest(t *testing.T) {
 				a := armed(t)
 				test.before(a)
 				matched := a.run("java")
-				<-time.After(4 * time.Second)
+				synctest.Sleep(4 * time.Second)
 				test.afterFourSeconds(a)
 				require.Equal(t, test.signals, a.guard.secondsAfter(matched))
 			})
@@ -151,7 +151,7 @@ func TestEscalation_FollowsASecondRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := armed(t)
 		a.change(func(n *node.Node) { n.Annotations = byHand.Annotations() })
-		<-time.After(time.Second)
+		synctest.Sleep(time.Second)
 		a.change(func(n *node.Node) { clear(n.Annotations) })
 		a.await(Armed)
 		require.Equal(t, []int{5}, a.guard.secondsAfter(a.run("java")))

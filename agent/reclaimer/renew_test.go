@@ -18,7 +18,7 @@ func TestState_IsRenewedOnlyWhileArmed(t *testing.T) {
 			synctest.Wait()
 			before := len(a.patches)
 			for range d / time.Second {
-				<-time.After(time.Second)
+				synctest.Sleep(time.Second)
 				a.turn()
 			}
 			synctest.Wait()
@@ -39,7 +39,7 @@ func TestState_IsRenewedAfterTheClockIsSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := armed(t)
 		a.clock.offset.Store(int64(-time.Hour))
-		<-time.After(reclaim.SlowRenewInterval)
+		synctest.Sleep(reclaim.SlowRenewInterval)
 		a.turn()
 		synctest.Wait()
 		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), a.clock.Now().UTC().Format(time.RFC3339))

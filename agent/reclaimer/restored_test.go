@@ -23,7 +23,7 @@ func TestState_IsRenewedAfterARestore(t *testing.T) {
 				a.views <- node.View{Standing: standing, Node: last}
 				a.views <- node.View{Standing: node.Present, Node: a.edit(func(*node.Node) { a.fakeNode.version = 10 })}
 				for range reclaim.SlowRenewInterval / time.Second {
-					<-time.After(time.Second)
+					synctest.Sleep(time.Second)
 					a.turn()
 				}
 				synctest.Wait()
@@ -42,7 +42,7 @@ func TestState_IsWrittenAgainIfARestoreUndoesIt(t *testing.T) {
 		synctest.Wait()
 		a.views <- node.View{Standing: node.Away, Node: backup}
 		a.change(func(n *node.Node) { a.fakeNode.version = 200; clear(n.Annotations) })
-		<-time.After(time.Minute)
+		synctest.Sleep(time.Minute)
 		require.Contains(t, a.annotation(reclaim.AnnotationAgentState), `"state":"armed"`)
 	})
 }

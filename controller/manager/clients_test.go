@@ -40,7 +40,7 @@ func TestLatest_WaitsOnceForAStalledWatch(t *testing.T) {
 		require.Equal(t, "live after 5s", read())
 		require.Equal(t, "live after 0s", read())
 		cache.delay = 3 * time.Second // a busy API server
-		<-time.After(stalledInterval)
+		synctest.Sleep(stalledInterval)
 		require.Equal(t, "cache after 3s", read())
 	})
 }

@@ -19,7 +19,7 @@ func TestLentCoreSeconds_CountsOnTheLeader(t *testing.T) {
 			Children: func() (int, int) { return 1, 0 }, Leader: func() bool { return leader },
 		}))
 		after := func(d time.Duration) float64 {
-			<-time.After(d)
+			synctest.Sleep(d)
 			return sums(t, registry, "fivespot_lent_core_seconds_total")[""]
 		}
 		require.Zero(t, after(time.Minute))

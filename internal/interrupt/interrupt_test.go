@@ -33,7 +33,7 @@ func TestRun_FailsSoonAfterASignal(t *testing.T) {
 				})
 				require.Equal(t, test.want, err)
 				require.Equal(t, test.ends, time.Since(began))
-				<-time.After(test.takes) // synctest requires the command to end
+				synctest.Sleep(test.takes) // synctest requires the command to end
 			})
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -111,7 +112,7 @@ func managed(name string) types.NamespacedName {
 }
 
 func newWorld(t *testing.T, o Options) *World {
-	<-time.After(time.Until(cmp.Or(o.Start, Monday())))
+	synctest.Sleep(time.Until(cmp.Or(o.Start, Monday())))
 	w := &World{
 		t: t, options: o, loop: loop.New(), events: map[string][]*eventsv1.Event{},
 		byName: map[string]*Host{}, byAddress: map[string]*Host{}, byNode: map[string]*Host{},

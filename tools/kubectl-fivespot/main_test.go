@@ -38,7 +38,7 @@ func connectAnHourAfterMain(t *testing.T) {
 	main()
 	later := time.Now().Add(time.Hour)
 	synctest.Test(t, func(t *testing.T) {
-		<-time.After(time.Until(later)) // virtual time begins in the year 2000
+		synctest.Sleep(time.Until(later)) // virtual time begins in the year 2000
 		server := &clientcmd.ConfigOverrides{ClusterInfo: clientcmdapi.Cluster{Server: "http://management.test"}}
 		_, err := connect(clientcmd.NewDefaultClientConfig(clientcmdapi.Config{}, server))
 		require.NoError(t, err)
