@@ -56,7 +56,8 @@ type MachineTemplate struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.matches('^([A-Za-z0-9-]+\\\\.)*cluster\\\\.x-k8s\\\\.io') && k != '5spot.finos.org/scheduled-machine-uid')",message="spec.machineTemplate.annotations: keys of cluster.x-k8s.io and 5spot.finos.org/scheduled-machine-uid are set by CAPI and the controller; use a key of your own, for example example.org/team"
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?([.][A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="spec.machineTemplate.annotations: a key must be an optional DNS prefix and '/', then at most 63 letters, digits, '-', '_' and '.', for example example.org/team"
 	Annotations map[string]string `json:"annotations,omitempty"`
-	// version is the Kubernetes version of the Machine. Bootstrap providers such as kubeadm need it.
+	// version is the version of the Machine. With k0smotron it selects the k0s to download, for example
+	// v1.37.4+k0s.0, unless the deprecated version in bootstrapSpec.spec overrides it.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64

@@ -427,8 +427,9 @@ spec:
                       rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                         && size(self[k]) <= 63)
                   version:
-                    description: version is the Kubernetes version of the Machine.
-                      Bootstrap providers such as kubeadm need it.
+                    description: |-
+                      version is the version of the Machine. With k0smotron it selects the k0s to download, for example
+                      v1.37.4+k0s.0, unless the deprecated version in bootstrapSpec.spec overrides it.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -1857,8 +1858,9 @@ spec:
                       rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                         && size(self[k]) <= 63)
                   version:
-                    description: version is the Kubernetes version of the Machine.
-                      Bootstrap providers such as kubeadm need it.
+                    description: |-
+                      version is the version of the Machine. With k0smotron it selects the k0s to download, for example
+                      v1.37.4+k0s.0, unless the deprecated version in bootstrapSpec.spec overrides it.
                     maxLength: 64
                     minLength: 1
                     type: string
