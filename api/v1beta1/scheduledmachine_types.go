@@ -155,13 +155,8 @@ type ScheduledMachineSpec struct {
 
 	// returnAfter is how long a reclaimed machine stays out if afterReclaim is Return, for example
 	// 30m, 12h or 2d (at most 7d). The machine then rejoins once its schedule is open and no listed
-	// program is running. After a repeated reclaim, the hold lasts twice as long as the previous hold
-	// actually lasted. It is never shorter than returnAfter or 10 minutes, and never longer than 7
-	// days. A reclaim counts as repeated if the Machine was created within an hour after the previous
-	// hold ended, and joined less than an hour ago. A reclaim for a shortage of memory is held for only
-	// 30 minutes, or for returnAfter if that is shorter, unless it repeats a reclaim of another kind.
-	// If the previous hold was also for memory and ended less than 12 hours ago, the hold doubles, to
-	// at least 10 minutes and at most the larger of returnAfter and 12 hours. Default: 12h.
+	// program is running. A repeated reclaim is held for longer, and one for a shortage of memory
+	// usually for less; see docs/start/scheduledmachine.md#after-a-reclaim. Default: 12h.
 	// +optional
 	// +kubebuilder:validation:MaxLength=8
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]{1,6}[smhd]$') && (self.endsWith('d') ? int(self.substring(0, size(self) - 1)) <= 7 : duration(self) <= duration('168h'))",message="spec.returnAfter: must be a whole number with unit s, m, h or d, at most 7d, for example 12h"

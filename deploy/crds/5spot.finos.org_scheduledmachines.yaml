@@ -525,13 +525,8 @@ spec:
                 description: |-
                   returnAfter is how long a reclaimed machine stays out if afterReclaim is Return, for example
                   30m, 12h or 2d (at most 7d). The machine then rejoins once its schedule is open and no listed
-                  program is running. After a repeated reclaim, the hold lasts twice as long as the previous hold
-                  actually lasted. It is never shorter than returnAfter or 10 minutes, and never longer than 7
-                  days. A reclaim counts as repeated if the Machine was created within an hour after the previous
-                  hold ended, and joined less than an hour ago. A reclaim for a shortage of memory is held for only
-                  30 minutes, or for returnAfter if that is shorter, unless it repeats a reclaim of another kind.
-                  If the previous hold was also for memory and ended less than 12 hours ago, the hold doubles, to
-                  at least 10 minutes and at most the larger of returnAfter and 12 hours. Default: 12h.
+                  program is running. A repeated reclaim is held for longer, and one for a shortage of memory
+                  usually for less; see docs/start/scheduledmachine.md#after-a-reclaim. Default: 12h.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
@@ -1956,13 +1951,8 @@ spec:
                 description: |-
                   returnAfter is how long a reclaimed machine stays out if afterReclaim is Return, for example
                   30m, 12h or 2d (at most 7d). The machine then rejoins once its schedule is open and no listed
-                  program is running. After a repeated reclaim, the hold lasts twice as long as the previous hold
-                  actually lasted. It is never shorter than returnAfter or 10 minutes, and never longer than 7
-                  days. A reclaim counts as repeated if the Machine was created within an hour after the previous
-                  hold ended, and joined less than an hour ago. A reclaim for a shortage of memory is held for only
-                  30 minutes, or for returnAfter if that is shorter, unless it repeats a reclaim of another kind.
-                  If the previous hold was also for memory and ended less than 12 hours ago, the hold doubles, to
-                  at least 10 minutes and at most the larger of returnAfter and 12 hours. Default: 12h.
+                  program is running. A repeated reclaim is held for longer, and one for a shortage of memory
+                  usually for less; see docs/start/scheduledmachine.md#after-a-reclaim. Default: 12h.
                 maxLength: 8
                 type: string
                 x-kubernetes-validations:
