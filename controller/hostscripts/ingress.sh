@@ -36,15 +36,17 @@ redirect_proxy_copy() {
   ln -s .5spot/server.pem "$certs/server.pem"
 }
 
-# shield_proxy_copy closes a directory on the way to server.pem before that file exists. It changes no
-# directory of the owner. The mount of the pod bypasses /etc/haproxy.
+# shield_proxy_copy closes a directory on the way to server.pem before that file exists, and leaves its path
+# in shielded. It changes no directory of the owner. The mount of the pod bypasses /etc/haproxy.
 shield_proxy_copy() {
   if ! has_proxy_key; then
     return 0
   elif is_new_directory /etc/haproxy; then
-    chmod 700 "$root/etc/haproxy"
+    shielded=/etc/haproxy
+    chmod 700 "$root$shielded"
   elif is_new_directory /etc/haproxy/certs; then
-    install -d -m 750 -g $PROXY_GROUP "$certs"
+    shielded=/etc/haproxy/certs
+    install -d -m 750 -g $PROXY_GROUP "$root$shielded"
   else
     redirect_proxy_copy
   fi

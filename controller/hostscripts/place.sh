@@ -104,9 +104,10 @@ place() {
 }
 
 # open_directories PATH BITS lets those with these read bits also enter the new directories of a path.
+# It stops at the one that shield_proxy_copy has closed.
 open_directories() {
   directory=${1%/*}
-  while is_new_directory "$directory"; do
+  while is_new_directory "$directory" && [ "$directory" != "${shielded-}" ]; do
     bits=0$(stat -c %a "$root$directory")
     chmod "$(printf %o $((bits | $2 | $2 >> 2)))" "$root$directory"
     directory=${directory%/*}

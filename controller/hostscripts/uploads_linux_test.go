@@ -63,9 +63,14 @@ exec `+need(t, "stat")+` "$@"`)
 }
 
 // attempt uploads like k0smotron 2.1.1 for a control plane behind an ingress, and runs the join command.
-func (h host) attempt(t *testing.T) (status int) {
+// files are the paths of the user's files.
+func (h host) attempt(t *testing.T, files ...string) (status int) {
 	t.Helper()
-	join := Join{Machine: "ws-1", Token: "/etc/k0s.token", Uploaded: []string{proxyCerts + "/server.key"}}
+	join := Join{Machine: "ws-1", Token: "/etc/k0s.token", Uploaded: []string{proxyCerts + "/server.key"}, Files: files, Modes: map[string]string{}}
+	for i := range files {
+		h.write(t, StagedPath(i), "content")
+		join.Modes[StagedPath(i)] = "0644"
+	}
 	h.run(t, "echo token >etc/k0s.token; mkdir -p ."+proxyCerts+"; echo key >."+proxyCerts+"/server.key")
 	for _, file := range JoinFiles(join) {
 		h.write(t, file.Path, file.Content)
@@ -106,6 +111,23 @@ func TestProxyKey_IsReadableOnlyByProxy(t *testing.T) {
 			h.cleanUp(t, "ws-1")
 			require.Equal(t, before, h.tree(t))
 		})
+	}
+}
+
+func TestProxyKey_IsNotOpenedByAFileBesideIt(t *testing.T) {
+	t.Parallel()
+	proctest.NeedRoot(t)
+	for _, prepare := range []string{":", "mkdir etc/haproxy"} {
+		h := newWorkstation(t, os.Getenv("PATH"))
+		h.run(t, prepare)
+		h.backdate(t, "/etc/haproxy")
+		before := h.tree(t)
+		require.Zero(t, h.attempt(t, proxyCerts+"/company.crt"))
+		h.run(t, "cd ."+proxyCerts+"; cat server.key >server.pem; chmod 666 server.pem")
+		require.False(t, h.mayRead(t, localUser, "/etc/haproxy", proxyCerts+"/server.pem"), prepare)
+		require.True(t, h.mayRead(t, proxyUser, proxyCerts, proxyCerts+"/company.crt"), prepare)
+		h.cleanUp(t, "ws-1")
+		require.Equal(t, before, h.tree(t), prepare)
 	}
 }
 
