@@ -213,6 +213,9 @@ func (p *plugin) outcome(sm *v1beta1.ScheduledMachine, existed bool, until time.
 		verb = "opened"
 	}
 	at, when := joins(sm, p.now(), p.now())
+	if at != nil && !at.After(p.now()) && len(sm.Spec.KillIfCommands) > 0 {
+		when += " unless its owner uses it"
+	}
 	switch {
 	case sm.Status.Reclaim.Holds():
 		return verb + "; on hold after a reclaim: see kubectl fivespot return --help"
@@ -221,5 +224,5 @@ func (p *plugin) outcome(sm *v1beta1.ScheduledMachine, existed bool, until time.
 	case at.After(p.now()):
 		return verb + "; joins " + when + ", because today is in spec.schedule.except"
 	}
-	return verb + "; joins now, open until " + until.Format(minutes)
+	return verb + "; joins " + when + ", open until " + until.Format(minutes)
 }

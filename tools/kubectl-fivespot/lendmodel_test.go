@@ -26,7 +26,7 @@ func TestLend_ForGivesANewMachineNoWeeklyHours(t *testing.T) {
 	}{
 		"--for=1h" + fresh:     {0, "ws-2 is lent to child only this once, and has no weekly hours"},
 		fresh:                  {2, "every night from 19:00 to 7:00"},
-		"--for=1h --like=ws-1": {2, "joins now"},
+		"--for=1h --like=ws-1": {2, "joins now unless its owner uses it, open until"},
 	} {
 		api := withModel(t)
 		out, err := run(t, api, strings.Fields("lend ws-2 --address=ws-2.test "+flags)...)
