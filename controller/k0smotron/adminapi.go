@@ -1,7 +1,6 @@
 package k0smotron
 
 import (
-	"net"
 	"regexp"
 	"slices"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/version"
+	utilnet "k8s.io/utils/net"
 )
 
 // AdminAPI is whether and why kube-router opens GoBGP's admin API to the LAN. That API has no
@@ -90,7 +90,7 @@ func isZero(port string) bool {
 // counts, because it usually has the Node's address. kube-router uses 127.0.0.1 for any other text that is
 // not an IP address.
 func mayBeReachable(address string) bool {
-	if ip := net.ParseIP(address); ip != nil {
+	if ip := utilnet.ParseIPSloppy(address); ip != nil {
 		return !ip.IsLoopback()
 	}
 	return strings.Contains(address, "$")

@@ -71,7 +71,7 @@ func TestNewScripts_InAFleetDoNotDelayAReclaim(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes seconds: not run with -short")
 	}
-	withLent(t, "", func(t *testing.T, lent hostFixture) {
+	withLent(t, "", func(_ *testing.T, lent hostFixture) {
 		w := lent.w
 		var refusing []hostFixture
 		for i := range 200 {

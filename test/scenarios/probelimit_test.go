@@ -127,7 +127,7 @@ func TestProbeLimit_LeavesNoHostUncheckedAfterItsSetUp(t *testing.T) {
 }
 
 func TestProbeLimit_ServesAHostThatIsDueAndNotClean(t *testing.T) {
-	withLent(t, specNoGrace, func(t *testing.T, d hostFixture) {
+	withLent(t, specNoGrace, func(_ *testing.T, d hostFixture) {
 		d.spec(specClosed)
 		d.await("the Machine is deleted", d.machineDeleted)
 		d.PowerOff()
