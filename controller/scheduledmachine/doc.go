@@ -8,9 +8,10 @@
 // joinrules.go decides whether a machine may join, and failure.go reports errors that persist.
 // What happens to a machine that does not work is decided in package repair.
 //
-// A host is probed at most once in a reconcile (host.go), and no result is kept. A machine that is due
-// gets its Machine in one reconcile that finds, in this order: a current reading of the child cluster
-// (childconfig.go), no ban (joinrules.go), a host that proves its key, and its turn (waitingtojoin.go).
+// The steps of a reconcile share its probe of the host (host.go), and no result is kept for the next one.
+// A machine that is due gets its Machine in one reconcile that finds all of these: a current reading of
+// the child cluster (childconfig.go), no ban (joinrules.go), a host that proves its key, and its turn
+// (waitingtojoin.go). Only a machine that needs no protection joins without a connection to the child.
 // If the reading is slow, or the host may not be probed yet, the reconcile is postponed (retry.go).
 //
 // It never creates a Machine while a reclaim holds the machine out (package emergency). To be sure

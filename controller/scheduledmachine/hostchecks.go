@@ -45,7 +45,8 @@ func podNetworkChanged(s *scope) bool {
 }
 
 // skipsDeclaredCheck reports whether the Machine skips a test of the firewall that the annotations now
-// ask for. The child cluster can overrule KubeRouterAnnotation, unless it cannot be read.
+// ask for. The child cluster can overrule KubeRouterAnnotation, unless it cannot be read. While a read
+// is under way, readChildConfig postpones the reconcile before this is called.
 func skipsDeclaredCheck(s *scope) bool {
 	recorded := strings.Fields(s.machine.GetAnnotations()[v1beta1.SkippedChecksAnnotation])
 	if slices.Contains(recorded, hostscripts.CheckSavedRules) && !k0smotron.NeverSavesFirewall(s.sm) {

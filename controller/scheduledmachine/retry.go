@@ -59,7 +59,8 @@ func (s *scope) attempt() attempt {
 	return attempt{due: s.facts().due(), setUp: s.machine != nil && isSetUp(s.machine)}
 }
 
-// backOff sets the probeBackoff after an error of a reconcile. The delays are 1, 3, 9, 27 and then 30 seconds.
+// backOff sets the probeBackoff after an error of a reconcile. It grows with the time since the first
+// failure, so the delays are 1, 3, 9, 27 and then 30 seconds.
 func (r *Reconciler) backOff(s *scope, err error) {
 	if err == nil || apierrors.IsConflict(err) || !s.probed {
 		return
