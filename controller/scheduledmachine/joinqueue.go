@@ -109,10 +109,23 @@ func (j *JoinQueue) expect(name types.NamespacedName, now time.Time) bool {
 func (j *JoinQueue) mayRetry(now time.Time) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	return len(j.waiting) == 0 && j.retryRate().AllowN(now, 1)
+}
+
+// mayReplace is mayRetry for the deletion of a refusing host's Machine. It does not yield to waiting
+// hosts, because each deletion adds one, and would hold up all further deletions.
+func (j *JoinQueue) mayReplace(now time.Time) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.retryRate().AllowN(now, 1)
+}
+
+// retryRate needs the lock.
+func (j *JoinQueue) retryRate() *rate.Limiter {
 	if j.retries == nil {
 		j.retries = rate.NewLimiter(1, retryBurst)
 	}
-	return len(j.waiting) == 0 && j.retries.AllowN(now, 1)
+	return j.retries
 }
 
 // state reports whether a machine waits for its turn, and whether it is counted.

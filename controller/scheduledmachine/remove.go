@@ -108,7 +108,7 @@ func hasOtherScripts(s *scope) bool {
 // takeRetryTurn reports whether a Machine may be deleted now in place of its next retry. Its clean-up takes
 // a worker of the provider, as a retry does. A host that was woken could fall asleep while others go first.
 func (r *Reconciler) takeRetryTurn(s *scope) bool {
-	return r.Joins.mayRetry(s.now) || wakeRecord(&s.sm.Status).Attempts > 0
+	return r.Joins.mayReplace(s.now) || wakeRecord(&s.sm.Status).Attempts > 0
 }
 
 // mayHaveNode reports whether a Node of a Machine without a nodeRef may exist, as after a restore.

@@ -96,7 +96,7 @@ func TestNewScripts_InAFleetDoNotDelayAReclaim(t *testing.T) {
 
 		lent.Start(sim.Program)
 		w.Await("the lent host is clean", 8*time.Second, lent.Clean) // at most one burst of deletions is ahead
-		w.Await("all have a new Machine", 30*time.Minute, allHave(2))
+		w.Await("all have a new Machine", 10*time.Minute, allHave(2))
 		w.Always("none is replaced again", 3*time.Minute, allHave(2))
 	})
 }
