@@ -101,5 +101,15 @@ func (s *scope) isRoutineWait() bool {
 		return !s.reached(s.machine.GetDeletionTimestamp().Add(status.ProgressTimeout))
 	}
 	isDeletedNow := s.state() == joining && s.waiting.message != "" // by deleteOutdatedMachine
-	return isDeletedNow || s.state() == leaving || s.machineAge() < status.ProgressTimeout
+	return isDeletedNow || s.state() == leaving || s.machineAge() < status.ProgressTimeout || s.hasJustWoken()
+}
+
+// hasJustWoken reports whether the host has answered too briefly for another attempt to join. Until that
+// ends, k0smotron reports that it could not connect while the host slept.
+func (s *scope) hasJustWoken() bool {
+	const isUp = v1beta1.ConditionAwaitingNode
+	if s.joinFailure() == "" || s.condition(isUp).status != metav1.ConditionTrue {
+		return false
+	}
+	return !s.reached(s.since(isUp).Add(joinRetryInterval + joinCheckInterval))
 }

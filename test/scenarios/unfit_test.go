@@ -208,3 +208,13 @@ func TestUnfitHost_HidesNoOtherFault(t *testing.T) {
 		d.awaitCondition("HostUnfit=True/HostRefuses", k0smotron.DiskFull.Message())
 	})
 }
+
+func TestUnfitHost_DoesNotHideALoginThatFailsAfterItWakes(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.sleepUnfit()
+		d.Break(sim.NoLogin)
+		d.PowerOn()
+		d.w.Pass(4 * time.Minute)
+		d.awaitCondition("Ready=False/WaitingForInfrastructure", "cannot log in")
+	})
+}

@@ -73,7 +73,7 @@ func (k *k0smotron) dial(address string, again time.Duration, connected func(*Ho
 	case h.answers():
 		connected(h)
 	case again > last:
-		failed("dial tcp " + address + ":22: connect: connection timed out")
+		failed("failed to connect to host: dial tcp " + address + ":22: connect: connection timed out")
 	default:
 		k.w.loop.After(again, func() { k.dial(address, 2*again, connected, failed) })
 	}
