@@ -149,6 +149,7 @@ func TestForwarding_EveryCleanUpRemovesTheRules(t *testing.T) {
 	for name, steps := range map[string]string{
 		"the usual one":               cleanUp,
 		"the owner runs a Kubernetes": `touch "$root/etc/systemd/system/k3s.service"; ` + cleanUp,
+		"the host has only iptables":  `(cd "$root/usr/local/bin"; rm xtables-nft-multi xtables-legacy-multi); ` + cleanUp,
 		"after custom commands": `cp "$root/usr/local/bin/xtables-nft-multi" "$record"
 rm "$root/usr/local/bin/xtables-nft-multi"; ` + cleanUp,
 		"the owner has replaced k0s": `printf '#!/bin/sh\nrm -r %s\n' "$record" >"$root/usr/local/bin/sleep"

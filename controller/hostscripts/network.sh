@@ -193,25 +193,29 @@ replacement() {
   echo COMMIT
 }
 
-# remove_forward_rules PATTERN PROGRAM... removes the rules of forwarding.sh that match a pattern.
-# Without one of 5-Spot among them, kube-router's rule may belong to a cluster of the owner.
-remove_forward_rules() {
-  pattern=$1
-  shift
-  for tables; do
-    for family in iptables ip6tables; do
-      found=$(bundled "$tables" $family-save | grep -E "^-A FORWARD .*($pattern)")
-      case $found in
-        *'"5spot: '*) replacement "$found" '' | bundled "$tables" $family-restore --wait --noflush ;;
-      esac
-    done
+# remove_from_back_end PATTERN [MULTI] removes the rules of forwarding.sh that match a pattern, with a
+# program like xtables-nft-multi, or else with iptables. Without a rule of 5-Spot among them, that of
+# kube-router may belong to a cluster of the owner.
+remove_from_back_end() {
+  for family in iptables ip6tables; do
+    found=$(bundled ${2:+"$2"} $family-save | grep -E "^-A FORWARD .*($1)")
+    case $found in
+      *'"5spot: '*) replacement "$found" '' | bundled ${2:+"$2"} $family-restore --wait --noflush ;;
+    esac
   done
 } 2>/dev/null
+
+# remove_forward_rules PATTERN ends with iptables itself, because not every host has the other programs.
+remove_forward_rules() {
+  remove_from_back_end "$1" xtables-nft-multi
+  remove_from_back_end "$1" xtables-legacy-multi
+  remove_from_back_end "$1"
+}
 
 # remove_own_rules removes what protect.sh has added to the firewall.
 remove_own_rules() {
   system nft delete table inet fivespot
-  remove_forward_rules "$PAIRS|$BRIDGED_COMMENT" xtables-nft-multi xtables-legacy-multi
+  remove_forward_rules "$PAIRS|$BRIDGED_COMMENT"
   bridge_rule iptables -D
   bridge_rule ip6tables -D
 } 2>/dev/null

@@ -213,7 +213,7 @@ repeat() {
 }
 
 # stopped removes the pairs of forwarding.sh. Without repeat, they would hide the rules that the owner appends.
-stopped() { remove_forward_rules "$PAIRS" xtables-nft-multi xtables-legacy-multi; }
+stopped() { remove_forward_rules "$PAIRS"; }
 
 # before_k0s fails without the protection. If k0s has a network namespace, this runs there. It removes
 # the cgroups of the pods that ended with k0s, as soon as they are empty, because the kubelet would
