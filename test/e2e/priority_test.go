@@ -49,7 +49,8 @@ func measureGuest(b *testing.B, page *report.Page) {
 		Result: fmt.Sprintf("With the default priority, the owner's build takes %.2f times as long beside busy pods as it does alone.", slowdown),
 		How: "A Debian 13 workstation runs in QEMU, with two emulated CPUs and cgroup v2. " + s.programs() + " The owner compiles C files in parallel. " +
 			"A pod runs four busy loops and writes to the disk, with the `cpu.weight` that pods have on a host with 32 CPUs (" + largeHostWeight + "). " +
-			"Builds beside the pod take turns with builds during which the pods are frozen; with `Idle`, k0s is frozen too. The build is CPU-bound, so it shows little about disk priority. " +
+			"Builds beside the pod take turns with builds during which the pods are frozen; with `Idle`, k0s is frozen too. " +
+			"The guard and the agent run during all builds. The build is CPU-bound, so it shows little about disk priority. " +
 			"A ratio below 1 is noise. The rows compile different numbers of files, so compare only their ratios.",
 		Columns: []string{"alone", "beside the pod", "ratio of the medians", "files", "runs"},
 		Rows:    []report.Row{idle.Within("≤ 1.1", slowdown <= slowdownBudget), normal},
@@ -82,7 +83,7 @@ func (s *environment) buildRow(what string, files, runs int) (_ report.Row, slow
 		beside = append(beside, s.build(files))
 	}
 	slowdown = float64(report.Median(beside)) / float64(report.Median(alone))
-	return report.Row{What: what, Cells: []string{seconds(alone...), seconds(beside...), report.Number(slowdown), fmt.Sprint(files), fmt.Sprint(runs)}}, slowdown
+	return report.Row{What: what, Cells: []string{seconds(alone...), seconds(beside...), fmt.Sprintf("%.2f", slowdown), fmt.Sprint(files), fmt.Sprint(runs)}}, slowdown
 }
 
 func (s *environment) startBusyPod(name string) {
