@@ -18,14 +18,22 @@ spec:
   k0sConfig:
     apiVersion: k0s.k0sproject.io/v1beta1
     kind: ClusterConfig
+    # These settings need k0s 1.34 or later. For a running cluster, see docs/guides/kube-router.md.
     spec:
+      images:
+        kuberouter:
+          # Before 2.12.1, kube-router deletes firewall rules of a workstation's owner, so no
+          # workstation joins. Remove this pin once your k0s ships that version or a later one.
+          cni: {image: quay.io/k0sproject/kube-router, version: v2.12.1-iptables1.8.13-k0s.0}
       network:
         kuberouter:
           # Disables kube-router's metrics, which would occupy port 8080 on each workstation.
           metricsPort: 0
-          # Disables GoBGP's admin API, which needs no login and would occupy port 50051 there.
-          # Remove this line for k0s before 1.34, whose kube-router exits on that flag.
-          extraArgs: {gobgp-admin-port: "0"}
+          extraArgs:
+            # Disables GoBGP's admin API, which needs no login and would occupy port 50051 there.
+            gobgp-admin-port: "0"
+            # Otherwise, while a lent host sleeps, a new Node has no DNS or Services for six minutes.
+            bgp-graceful-restart-deferral-time: 10s
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: RemoteCluster
