@@ -64,6 +64,9 @@ func fleetStates() map[string]func(hostFixture) {
 			d.add("").annotate(d.SM(), v1beta1.FirewallSavedAnnotation, `"never"`)
 			d.w.Pass(2 * time.Minute)
 		},
+		"machine-version": func(d hostFixture) {
+			d.add(`"machineTemplate":{"version":"v1.37.4+k0s.0"},"bootstrapSpec":{"spec":{"version":null}}`).w.Pass(2 * time.Minute)
+		},
 	}
 }
 
@@ -85,10 +88,12 @@ func eachStored(t *testing.T, pattern string, scenario func(t *testing.T, d host
 func TestUpgrade_ChangesNoState(t *testing.T) {
 	eachStored(t, "*", func(t *testing.T, d hostFixture, fixture, state string) {
 		before, records, machine := d.standing(), d.records(), d.SM().Status.MachineRef
-		d.w.StartController(sim.Flags{})
-		// A host that is up and refuses gets a new Machine with the present scripts. Since 2.0.0 the default
+		// A host that is up and refuses gets a new Machine if the scripts have changed. Since 2.0.0 the default
 		// isolation is Full, so a join of an earlier release also begins again.
-		renewed := slices.Contains([]string{"refusing", "unfit"}, state) || stored.Before2(fixture) && state == "joining"
+		getsNewScripts := slices.Contains([]string{"refusing", "unfit"}, state) &&
+			d.Machine().GetAnnotations()[v1beta1.HostScriptsAnnotation] != hostscripts.Hash()
+		renewed := getsNewScripts || stored.Before2(fixture) && state == "joining"
+		d.w.StartController(sim.Flags{})
 		if renewed {
 			d.w.Pass(5 * time.Minute)
 			d.await("the state is back", func() bool { return reflect.DeepEqual(before, d.standing()) })
@@ -115,6 +120,17 @@ func TestUpgrade_ChangesNoState(t *testing.T) {
 		if !stored.Before2(fixture) {
 			require.Equal(t, records, d.records())
 		}
+	})
+}
+
+func TestUpgrade_NextMachineHasTheStoredVersion(t *testing.T) {
+	eachStored(t, "machine-version", func(t *testing.T, d hostFixture, _, _ string) {
+		d.w.StartController(sim.Flags{})
+		d.endLoan()
+		d.spec(specOpen)
+		d.AwaitLent(2 * time.Minute)
+		require.Subset(t, d.Machine().Object["spec"], map[string]any{"version": "v1.37.4+k0s.0"})
+		require.NotContains(t, d.WorkerConfig().Object["spec"], "version")
 	})
 }
 
