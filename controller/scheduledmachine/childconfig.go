@@ -28,6 +28,7 @@ func (r *Reconciler) readChildConfig(ctx context.Context, s *scope) (wait, error
 	if s.isRunningLoan() || !s.facts().due() {
 		return wait{}, nil
 	}
+	s.childConfigRead = true
 	if s.child == nil || !k0smotron.GetsJoinCheck(s.sm) {
 		s.unprotected = protection.Check(s.sm, protection.Unread(s.childErr))
 		return wait{}, nil // the connection and the spec are watched

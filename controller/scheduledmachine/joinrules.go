@@ -54,6 +54,8 @@ func (s *scope) joinBan() ban {
 		return ban{message: replacement.message}
 	case s.machine == nil && s.reading.SettingsErr != nil:
 		return ban{message: "Waiting to read which checks the host needs: " + s.reading.SettingsErr.Error(), unread: true}
+	case s.machine == nil && !s.childConfigRead: // the machine was not due during the observation, as at the end of a hold
+		return ban{message: "Waiting to read the child cluster's configuration", unread: true}
 	}
 	return ban{}
 }

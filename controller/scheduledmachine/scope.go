@@ -33,6 +33,9 @@ type scope struct {
 	// child is nil while the child cluster is unreachable; childErr is then the cause.
 	child    *childcluster.Connection
 	childErr error
+	// childConfigRead reports whether readChildConfig has set reading and unprotected. Their zero values
+	// would otherwise look like a child cluster that protects the owner.
+	childConfigRead bool
 	// reading is empty unless the machine wants to join a child cluster that is connected.
 	reading childconfig.Reading
 	// unprotected is why the owner would not be protected if the machine joined now.
@@ -53,8 +56,8 @@ type scope struct {
 	decision repair.Decision
 	decided  bool
 
-	// host is the result of probeHost, if probed is true. A reconcile probes at most once, and
-	// never uses the result of another.
+	// host is the result of probeHost, if probed is true. A reconcile never uses the result of another.
+	// It can probe twice, because verifyJoin discards the result for a host that does not answer.
 	host   hostprobe.Verdict
 	probed bool
 	// mismatchEnded reports whether expireMismatch has ended the record of another host key.

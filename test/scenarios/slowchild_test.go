@@ -191,3 +191,33 @@ func TestSlowChild_ReplacesNoMachineWhileItIsRead(t *testing.T) {
 		d.w.Always("the Machine is kept", 5*time.Minute, func() bool { return d.Machine() != nil && d.Machine().GetUID() == uid })
 	})
 }
+
+// The reconcile that ends a hold has not read the child cluster. If the answer to its status write is lost
+// and the watch lags, the retry finds the hold in the cache and the release in the API server.
+func TestEndOfHold_CreatesNoMachineWithoutAReading(t *testing.T) {
+	eachLent(t, specNoGrace+`,"returnAfter":"10m"`, map[string]bool{"without Pod Security": false, "with it": true},
+		func(t *testing.T, d hostFixture, protected bool) {
+			checks, end := d.checkedNetwork(), d.reclaim().ReturnsAt.Time
+			if !protected {
+				d.without(sim.PodSecurity()[1])
+			}
+			d.w.Pass(time.Until(end) - time.Second)
+			d.w.Lag("ScheduledMachine", 3*time.Second)
+			lost := false
+			d.w.Intercept(func(r sim.Request) sim.Answer {
+				if r.String() != "patch ScheduledMachine/status" || lost {
+					return sim.Answer{}
+				}
+				lost = true
+				return sim.Answer{Lose: true}
+			})
+			d.w.Pass(2 * time.Minute)
+
+			require.True(t, lost)
+			if protected {
+				require.Equal(t, checks, d.checkedNetwork())
+			} else {
+				require.Equal(t, 1, d.Joins())
+			}
+		})
+}
