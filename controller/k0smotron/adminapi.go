@@ -1,14 +1,12 @@
 package k0smotron
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/version"
 	utilnet "k8s.io/utils/net"
 )
 
@@ -22,10 +20,9 @@ const (
 	AdminAPINotOpen AdminAPI = iota
 	// AdminAPIOpenByFlag means that --gobgp-admin-address opens it. That flag exists from version 2.9.
 	AdminAPIOpenByFlag
-	// AdminAPIOpenByDefault is the state of versions 2.6 to 2.8 without --gobgp-admin-port=0.
+	// AdminAPIOpenByDefault is the state of earlier versions, unless --gobgp-admin-port=0 turns the API off.
+	// That flag exists from version 2.6.
 	AdminAPIOpenByDefault
-	// AdminAPIAlwaysOpen is the state of versions before 2.6, which exit on either flag.
-	AdminAPIAlwaysOpen
 )
 
 // AdminAPIOf returns the highest value among the containers of kube-router, because it is not known which
@@ -38,12 +35,12 @@ func AdminAPIOf(daemonSets []appsv1.DaemonSet) (highest AdminAPI) {
 }
 
 func adminAPIOf(container corev1.Container) AdminAPI {
-	words := strings.Fields(strings.Join(slices.Concat(container.Command, container.Args), " "))
+	words := commandOf(container)
 	switch {
 	case !mayBeOn(words, "--run-router", true):
 		return AdminAPINotOpen
 	case isRouterBefore(container.Image, "2.6"):
-		return AdminAPIAlwaysOpen
+		return AdminAPIOpenByDefault
 	case isZero(lastValue(words, "--gobgp-admin-port")):
 		return AdminAPINotOpen
 	case isRouterBefore(container.Image, "2.9"):
@@ -52,17 +49,6 @@ func adminAPIOf(container corev1.Container) AdminAPI {
 		return AdminAPIOpenByFlag
 	}
 	return AdminAPINotOpen
-}
-
-// isRouterBefore reports whether the tag of an image shows a kube-router before a minor version. k0s
-// always writes a tag, such as v2.7.1-iptables1.8.11-0, which a digest may follow.
-func isRouterBefore(image, minor string) bool {
-	tag := regexp.MustCompile(`kube-router:v?(\d+\.\d+)`).FindStringSubmatch(image)
-	if tag == nil {
-		return false
-	}
-	parsed, err := version.ParseGeneric(tag[1])
-	return err == nil && parsed.LessThan(version.MustParseGeneric(minor))
 }
 
 // lastValue returns the last value of a flag that is not boolean, or "". The value follows "=", or is the

@@ -27,9 +27,9 @@ func TestAdminAPIOf_FollowsTheVersionAndTheFlags(t *testing.T) {
 		image, arguments string
 		want             AdminAPI
 	}{
-		"k0s 1.29":                {k0s + "v1.6.1-iptables1.8.9-0", "", AdminAPIAlwaysOpen},
-		"k0s 1.33":                {of133, "", AdminAPIAlwaysOpen},
-		"k0s 1.33 lacks the flag": {of133, port + "=0", AdminAPIAlwaysOpen},
+		"k0s 1.29":                {k0s + "v1.6.1-iptables1.8.9-0", "", AdminAPIOpenByDefault},
+		"k0s 1.33":                {of133, "", AdminAPIOpenByDefault},
+		"k0s 1.33 lacks the flag": {of133, port + "=0", AdminAPIOpenByDefault},
 		"k0s 1.34":                {k0s + "v2.6.1-iptables1.8.11-0", "", AdminAPIOpenByDefault},
 		"k0s 1.35":                {of135, "", AdminAPIOpenByDefault},
 		"k0s 1.36":                {of136, "", AdminAPINotOpen},
@@ -71,8 +71,8 @@ func TestAdminAPIOf_FollowsTheVersionAndTheFlags(t *testing.T) {
 
 func TestAdminAPIOf_TakesTheOldestOfSeveralDaemonSets(t *testing.T) {
 	var daemonSets []appsv1.DaemonSet
-	for _, tag := range []string{"v2.7.1", "v2.5.0", "v2.10.0"} {
+	for _, tag := range []string{"v2.12.1", "v2.5.0", "v2.10.0"} {
 		daemonSets = append(daemonSets, daemonSetOf(corev1.Container{Image: "kube-router:" + tag}))
 	}
-	require.Equal(t, AdminAPIAlwaysOpen, AdminAPIOf(daemonSets))
+	require.Equal(t, AdminAPIOpenByDefault, AdminAPIOf(daemonSets))
 }

@@ -103,9 +103,13 @@ func routerContainers(daemonSets []appsv1.DaemonSet) (containers []corev1.Contai
 // routerCommands returns the words of the command line of each container of kube-router.
 func routerCommands(daemonSets []appsv1.DaemonSet) (commands [][]string) {
 	for _, container := range routerContainers(daemonSets) {
-		commands = append(commands, strings.Fields(strings.Join(slices.Concat(container.Command, container.Args), " ")))
+		commands = append(commands, commandOf(container))
 	}
 	return commands
+}
+
+func commandOf(container corev1.Container) []string {
+	return strings.Fields(strings.Join(slices.Concat(container.Command, container.Args), " "))
 }
 
 // Router is what kube-router does in a child cluster.

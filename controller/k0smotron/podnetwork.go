@@ -59,20 +59,23 @@ func metricsPort(words []string) string {
 // bgpPort returns the port at which the Nodes connect to each other. Without a full mesh, a Node may
 // only connect to a router.
 func bgpPort(words []string) string {
-	for _, flag := range []string{"--run-router", "--enable-cni", "--enable-ibgp", "--nodes-full-mesh"} {
-		if !mayBeOn(words, flag, true) {
-			return ""
-		}
+	if !isFullMesh(words) {
+		return ""
 	}
 	return option("--bgp-port=179 "+strings.Join(words, " "), "--bgp-port", portPattern)
+}
+
+// isFullMesh reports whether each Node learns the routes to pods from all other Nodes.
+func isFullMesh(words []string) bool {
+	isOff := func(flag string) bool { return !mayBeOn(words, flag, true) }
+	return !slices.ContainsFunc([]string{"--run-router", "--enable-cni", "--enable-ibgp", "--nodes-full-mesh"}, isOff)
 }
 
 // goBGPPort returns the port of GoBGP's API, if kube-router is known to exit when it cannot listen
 // there. Versions 1.6 to 2.6 do, and k0s has them up to 1.34. Later versions run without that API.
 func goBGPPort(daemonSets []appsv1.DaemonSet) string {
-	exits := regexp.MustCompile(`kube-router:v(1\.6|2\.[0-6])\.\d`)
 	for _, container := range routerContainers(daemonSets) {
-		if !exits.MatchString(container.Image) {
+		if isRouterBefore(container.Image, "1.6") || !isRouterBefore(container.Image, "2.7") {
 			return ""
 		}
 	}

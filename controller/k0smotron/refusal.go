@@ -67,8 +67,8 @@ func networkRefusals() map[JoinRefusalReason]refusal {
 			"If the rules are never saved, annotate the ScheduledMachine with " + v1beta1.FirewallSavedAnnotation + "=never instead" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port, or a port of kube-router. " +
 			"For the kubelet, set --port in --kubelet-extra-args in spec.bootstrapSpec. For port 8080, " +
-			"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. For port 50051, upgrade the cluster to k0s 1.36 or later. " +
-			"Or ask the host's owner to free the port" + seeJournal},
+			"set spec.network.kuberouter.metricsPort to 0 in the cluster's k0sConfig. " +
+			"For port 50051, update kube-router (docs/guides/kube-router.md). Or ask the host's owner to free the port" + seeJournal},
 	}
 }
 

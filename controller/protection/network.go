@@ -41,6 +41,8 @@ type PodNetwork struct {
 	// NoEgress is true if kube-router may not masquerade the traffic of pods.
 	NoEgress bool
 	AdminAPI k0smotron.AdminAPI
+	// DeletesRules is true if kube-router is known to delete firewall rules of the owner.
+	DeletesRules bool
 }
 
 // Lister lists objects of a child cluster.
@@ -93,7 +95,9 @@ func privilegedNamespaces(ctx context.Context, lister Lister) ([]string, error) 
 // networkOf examines one namespace. A kube-router that runs the network outside kube-system has to be
 // declared with KubeRouterAnnotation.
 func networkOf(namespace string, daemonSets []appsv1.DaemonSet) PodNetwork {
-	network := PodNetwork{Router: k0smotron.RouterOf(daemonSets), AdminAPI: k0smotron.AdminAPIOf(daemonSets)}
+	network := PodNetwork{
+		Router: k0smotron.RouterOf(daemonSets), AdminAPI: k0smotron.AdminAPIOf(daemonSets), DeletesRules: k0smotron.DeletesOwnersRules(daemonSets),
+	}
 	if network.Router == k0smotron.RouterRunsNetwork && namespace != metav1.NamespaceSystem {
 		network.Router = k0smotron.RouterNotSeen
 	}
@@ -120,7 +124,7 @@ func merge(parts []PodNetwork) (all PodNetwork) {
 	for _, part := range parts {
 		all.Router, all.NoEgress = cmp.Or(all.Router, part.Router), all.NoEgress || part.NoEgress
 		all.Plugin, all.DaemonSet = cmp.Or(all.Plugin, part.Plugin), cmp.Or(all.DaemonSet, part.DaemonSet)
-		all.AdminAPI = max(all.AdminAPI, part.AdminAPI)
+		all.AdminAPI, all.DeletesRules = max(all.AdminAPI, part.AdminAPI), all.DeletesRules || part.DeletesRules
 	}
 	return all
 }

@@ -88,8 +88,8 @@ func DependsOnNetwork(sm *v1beta1.ScheduledMachine) bool {
 	return DependsOnChild(sm) && !k0smotron.HasOwnNetwork(sm)
 }
 
-// Network returns a gap if the pods' firewall would not hold, or if kube-router would open the host to the
-// LAN. network and err are the results of ReadNetwork.
+// Network returns a gap if the pods' firewall would not hold, or if kube-router would harm the owner.
+// network and err are the results of ReadNetwork.
 func Network(sm *v1beta1.ScheduledMachine, network PodNetwork, err error) *Gap {
 	if !DependsOnNetwork(sm) {
 		return nil
@@ -97,32 +97,32 @@ func Network(sm *v1beta1.ScheduledMachine, network PodNetwork, err error) *Gap {
 	if err != nil && !apierrors.IsForbidden(err) {
 		return readFailure(err)
 	}
-	return cmp.Or(firewall(sm, network, err), adminAPI(network.AdminAPI))
+	return cmp.Or(firewall(sm, network, err), network.RouterGap())
 }
 
-// adminAPI returns a gap if GoBGP's admin API would be open. It offers a flag only to the versions of
-// kube-router that have it, because the others would exit on every Node.
-func adminAPI(state k0smotron.AdminAPI) *Gap {
+// RouterGuide is the page with the steps that change kube-router in a running cluster.
+const RouterGuide = "docs/guides/kube-router.md"
+
+// RouterGap returns a gap if kube-router would harm an owner whose address the Node shares. The remedy
+// leads to the guide, because a wrong image or flag would stop the pod network on every Node.
+func (n PodNetwork) RouterGap() *Gap {
 	const (
-		extraArgs = "spec.network.kuberouter.extraArgs of the cluster's k0sConfig"
-		upgrade   = "upgrade the cluster to k0s 1.36 or later (kube-router 2.9 or later)"
+		tooOld  = "kube-router is older than " + k0smotron.MinRouterVersion + ", and would delete firewall rules that the owner's programs add"
+		openAPI = "kube-router would open GoBGP's admin API to the LAN, where anyone could use it to change the host's routes"
+		update  = "update kube-router as " + RouterGuide + " describes"
 	)
-	var remedy string
-	switch state {
-	case k0smotron.AdminAPINotOpen:
+	var cause, remedy string
+	switch {
+	case n.DeletesRules:
+		cause, remedy = tooOld, update
+	case n.AdminAPI == k0smotron.AdminAPIOpenByDefault:
+		cause, remedy = openAPI, update
+	case n.AdminAPI == k0smotron.AdminAPIOpenByFlag:
+		cause, remedy = openAPI, "remove kube-router's flag gobgp-admin-address as docs/guides/kube-router.md#remove-a-setting describes"
+	default:
 		return nil
-	case k0smotron.AdminAPIOpenByFlag:
-		remedy = "remove gobgp-admin-address from kube-router's flags, usually in " + extraArgs
-	case k0smotron.AdminAPIOpenByDefault:
-		remedy = `add gobgp-admin-port: "0" to ` + extraArgs + ", or " + upgrade
-	case k0smotron.AdminAPIAlwaysOpen:
-		remedy = upgrade
 	}
-	return &Gap{
-		Reason: v1beta1.ReasonNoIsolation,
-		Cause:  "kube-router would open GoBGP's admin API to the LAN, where anyone could use it to change the host's routes",
-		Remedy: remedy + ", or set spec.hostNetworking to Dedicated",
-	}
+	return &Gap{Reason: v1beta1.ReasonNoIsolation, Cause: cause, Remedy: remedy + ", or set spec.hostNetworking to Dedicated"}
 }
 
 // firewall returns a gap if the pods' firewall would not hold. err is nil or Forbidden. What the DaemonSets

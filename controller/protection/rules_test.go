@@ -90,6 +90,9 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 		"the version may not be read":            {"hostIsolation: Files", "", Child{RouterErr: forbidden}, joins},
 		"the version cannot be read":             {"hostIsolation: Files", "", Child{RouterErr: failed}, waits},
 		"only the version may be read":           {"hostIsolation: Files", "", Child{AdminAPI: openAPI.AdminAPI, RouterErr: forbidden}, v1beta1.ReasonNoIsolation},
+
+		"an old kube-router and a declaration":    {"", "ipv4", Child{DeletesRules: true}, v1beta1.ReasonNoIsolation},
+		"an old kube-router in its own namespace": {ownNamespace, "", Child{DeletesRules: true}, joins},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gap := Check(machine(t, tt.spec, tt.declared), tt.child)
@@ -105,14 +108,18 @@ func TestCheck_KeepsOutWhatCannotBeProtected(t *testing.T) {
 	}
 }
 
-func TestCheck_OffersOnlyRemediesThatCloseTheAdminAPI(t *testing.T) {
-	for state, want := range map[k0smotron.AdminAPI][]string{
-		k0smotron.AdminAPIAlwaysOpen:    {"k0s 1.36", "Dedicated"},
-		k0smotron.AdminAPIOpenByDefault: {"gobgp-admin-port", "k0s 1.36", "Dedicated"},
-		k0smotron.AdminAPIOpenByFlag:    {"gobgp-admin-address", "Dedicated"},
+func TestRouterGap_LeadsToTheGuide(t *testing.T) {
+	const update, remove = "update kube-router as " + RouterGuide + " ", "gobgp-admin-address as " + RouterGuide + "#remove-a-setting "
+	for network, want := range map[PodNetwork]struct{ cause, remedy string }{
+		{DeletesRules: true}: {"older than 2.12.1", update},
+		{DeletesRules: true, AdminAPI: k0smotron.AdminAPIOpenByDefault}: {"older than 2.12.1", update},
+		{AdminAPI: k0smotron.AdminAPIOpenByDefault}:                     {"GoBGP", update},
+		{AdminAPI: k0smotron.AdminAPIOpenByFlag}:                        {"GoBGP", remove},
 	} {
-		gap := Check(machine(t, "", ""), Child{Router: k0smotron.RouterRunsNetwork, AdminAPI: state})
-		require.Equal(t, want, regexp.MustCompile(`gobgp-admin-\w+|k0s 1\.36|Dedicated`).FindAllString(gap.Remedy, -1))
+		gap := network.RouterGap()
+		require.Contains(t, gap.Cause, want.cause)
+		require.Contains(t, gap.Remedy, want.remedy)
+		require.Contains(t, gap.Remedy, "Dedicated")
 	}
 }
 
