@@ -4,6 +4,11 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"5spot.finos.org/node-reclaim/test/framework/stubk0smotron"
 )
 
 // Between two restarts, the kubelet can report a container as terminated instead of CrashLoopBackOff.
@@ -66,19 +71,60 @@ func secondPluginRuns(t *testing.T, i *installation) {
 	remove(t, i.ChildAdmin, flannel)
 }
 
-func adminAPIIsOpen(t *testing.T, i *installation) {
+// runRouter changes the stand-in for kube-router. arguments are the elements of a JSON list.
+func (i *installation) runRouter(t *testing.T, image, arguments string) {
+	kubectl(t, i.Child, fmt.Sprintf(`-n kube-system patch daemonset kube-router `+
+		`-p {"spec":{"template":{"spec":{"containers":[{"name":"kube-router","image":%q,"args":[%s]}]}}}}`, image, arguments))
+}
+
+const (
+	routerOf137    = "quay.io/k0sproject/kube-router:v2.11.2-iptables1.8.13-k0s.1"
+	routerOfSample = "quay.io/k0sproject/kube-router:v2.12.1-iptables1.8.13-k0s.0"
+	updateRouter   = ` => update kube-router as docs/guides/kube-router.md .*Dedicated`
+)
+
+func routerHarmsTheOwner(t *testing.T, i *installation) {
 	const (
-		finding   = `error firewall: cannot join: kube-router would open GoBGP's admin API .* \[ws-1 ws-2\] => `
-		setImage  = "-n kube-system set image daemonset/kube-router kube-router="
-		isolation = `-n team-a patch sm ws-1 ws-2 --type=merge -p {"spec":{"hostIsolation":%s}}`
+		openAPI   = `error firewall: cannot join: kube-router would open GoBGP's admin API .* \[ws-1 ws-2\]`
+		isolation = `-n team-a patch sm ws-1 --type=merge -p {"spec":{"hostIsolation":%s}}`
 	)
-	kubectl(t, i.Child, setImage+"quay.io/k0sproject/kube-router:v2.5.0-iptables1.8.11-0")
-	i.finds(t, finding+`upgrade the cluster to k0s 1.36 .*`)
+	i.runRouter(t, routerOf137, "")
+	i.finds(t, `error firewall: cannot join: kube-router is older than 2.12.1, .* \[ws-1 ws-2\]`+updateRouter)
 
-	kubectl(t, i.Child, setImage+"quay.io/k0sproject/kube-router:v2.7.1-iptables1.8.11-0")
 	kubectl(t, i.Management, fmt.Sprintf(isolation, `"Files"`))
-	i.finds(t, finding+`add gobgp-admin-port: "0" to .*`)
-
+	i.runRouter(t, "quay.io/k0sproject/kube-router:v2.7.1-iptables1.8.11-0", `"--run-firewall=false"`)
+	i.finds(t, openAPI+updateRouter)
 	kubectl(t, i.Management, fmt.Sprintf(isolation, "null"))
-	kubectl(t, i.Child, setImage+"none")
+
+	i.runRouter(t, routerOfSample, `"--gobgp-admin-address=0.0.0.0"`)
+	i.finds(t, openAPI+` => remove .* docs/guides/kube-router.md#remove-a-setting .*`)
+	i.runRouter(t, routerOfSample, "")
+}
+
+func routerIsOldBeforeTheFirstMachine(t *testing.T, i *installation) {
+	kubectl(t, i.Management, "create namespace team-b")
+	require.NoError(t, stubk0smotron.CreateCluster(t.Context(), i.Admin, client.ObjectKey{Namespace: "team-b", Name: "new"}, i.Child.Kubeconfig))
+	check := func() string {
+		out, err := i.run(t, "check", "-n=team-b", "-o=json")
+		require.NoError(t, err, out)
+		return out
+	}
+	i.runRouter(t, routerOf137, `"--bgp-graceful-restart=true"`)
+	out := check()
+	require.Contains(t, out, "workstations will not join cluster new: kube-router is older than 2.12.1")
+	require.Contains(t, out, "bgp-graceful-restart-deferral-time")
+
+	i.runRouter(t, routerOfSample, "")
+	require.NotContains(t, check(), "kube-router")
+}
+
+func routerDefersRoutes(t *testing.T, i *installation) {
+	i.runRouter(t, routerOfSample, `"--bgp-graceful-restart=true"`)
+	i.finds(t, `warning system-pods: while a lent host sleeps, .*deferral-time .* => set it to 10s: see docs/guides/kube-router.md`)
+	for _, peers := range []string{"kube-router.io/peer.ips", "kube-router.io/peers"} {
+		kubectl(t, i.Child, "annotate node ws-2 "+peers+"=192.0.2.1")
+		i.finds(t)
+		kubectl(t, i.Child, "annotate node ws-2 "+peers+"-")
+	}
+	i.runRouter(t, routerOfSample, `"--bgp-graceful-restart=true","--bgp-graceful-restart-deferral-time=10s"`)
 }

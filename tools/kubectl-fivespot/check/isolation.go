@@ -30,6 +30,9 @@ func isolation(sm *machine) []Finding {
 
 // podNetwork names the machines that the cluster's network plugin keeps out, also outside their schedule.
 func (c *Checker) podNetwork(ctx context.Context, child cluster, machines []*machine) (found []Finding) {
+	if len(machines) == 0 {
+		return child.routerBeforeFirstMachine(ctx)
+	}
 	if !slices.ContainsFunc(machines, protection.DependsOnNetwork) {
 		return nil
 	}
@@ -44,6 +47,18 @@ func (c *Checker) podNetwork(ctx context.Context, child cluster, machines []*mac
 		}
 	}
 	return found
+}
+
+// routerBeforeFirstMachine only warns, because the first machine may be exempt.
+func (c cluster) routerBeforeFirstMachine(ctx context.Context) []Finding {
+	network, err := protection.ReadNetwork(ctx, c)
+	if gap := network.RouterGap(); gap != nil {
+		return warning("workstations will not join "+c.title()+": "+gap.Cause, gap.Remedy)
+	}
+	if err != nil {
+		return c.unchecked("DaemonSets", err)
+	}
+	return nil
 }
 
 // Namespaces implements protection.Lister.

@@ -28,6 +28,8 @@ type node struct {
 	since     time.Time
 	podCIDRs  []string
 	addresses []netip.Addr
+	// hasExternalPeers is the result of k0smotron.HasExternalPeers.
+	hasExternalPeers bool
 }
 
 func (c cluster) nodes(ctx context.Context) (map[string]node, error) {
@@ -38,7 +40,7 @@ func (c cluster) nodes(ctx context.Context) (map[string]node, error) {
 			return nil, err
 		}
 		for _, n := range page.Items {
-			found := node{ready: corev1.ConditionUnknown, podCIDRs: n.Spec.PodCIDRs, addresses: addressesInUse(&n)}
+			found := node{ready: corev1.ConditionUnknown, podCIDRs: n.Spec.PodCIDRs, addresses: addressesInUse(&n), hasExternalPeers: k0smotron.HasExternalPeers(&n)}
 			for _, condition := range n.Status.Conditions {
 				if condition.Type == corev1.NodeReady {
 					found.ready, found.since = condition.Status, condition.LastTransitionTime.Time
@@ -60,6 +62,7 @@ func (c *Checker) running(ctx context.Context, child cluster, machines []*machin
 	}
 	found := append(under("firewall", c.podNetwork(ctx, child, machines)), under("dns", child.dns(ctx, nodes, machines, c.Now))...)
 	found = append(found, under("node-ips", c.sharedAddresses(child, nodes, machines))...)
+	found = append(found, under("system-pods", child.routes(ctx, nodes))...)
 	return append(found, each(machines, func(sm **machine) []Finding {
 		return about(child.podsOf(ctx, *sm, nodes, c.Now), c.name((*sm).Namespace, (*sm).Name))
 	})...)
