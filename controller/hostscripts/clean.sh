@@ -132,6 +132,7 @@ is_lent_elsewhere() { [ -n "${cluster-}" ] && recorded cluster | grep -qvxF "$cl
 
 # shellcheck source=/dev/null
 load_record() {
+  here=$record
   . "$record/files.sh"
   . "$record/network.sh"
   . "$record/units.sh"

@@ -1,0 +1,64 @@
+# shellcheck shell=sh disable=SC2154
+# The functions of network.sh for a Docker that starts during a loan. It finds forwarding and the bridge
+# filter turned on by k0s, and so omits steps that protect the owner.
+
+# docker_settings prints the configuration of dockerd and the arguments with which it runs.
+docker_settings() {
+  cat "$root/etc/docker/daemon.json" "$root/var/snap/docker/current/config/daemon.json"
+  system systemctl show --property=ExecStart docker.service
+  grep -lx dockerd "$root"/proc/[0-9]*/comm | while IFS= read -r file; do
+    tr '\000' ' ' <"${file%/*}/cmdline"
+  done
+} 2>/dev/null
+
+# docker_may_drop PROGRAM reports whether the owner lets Docker set the policy of the chain FORWARD.
+# Docker has an option with the name of each program, iptables and ip6tables.
+docker_may_drop() {
+  in_file="\"ip-forward-no-drop\" *: *true|\"($1|ip-forward)\" *: *false"
+  as_flag="--ip-forward-no-drop( |=true|\$)|--($1|ip-forward)=false"
+  ! docker_settings | tr '\n\t\r' '   ' | grep -qE -e "$in_file" -e "$as_flag"
+}
+
+# drop_for_docker FAMILY PROGRAM sets the policy that a Docker omits if it first starts during a loan,
+# because it finds forwarding turned on. Without it, the LAN could reach the owner's containers and VPN.
+drop_for_docker() {
+  if ! was_off "net/$1/conf/all/forwarding" || ! system "$2" --wait -S DOCKER >/dev/null 2>&1; then
+    return 0
+  fi
+  if ! docker_may_drop "$2" || system "$2" --wait -S FORWARD | grep -qx -e '-P FORWARD DROP'; then
+    return 0
+  fi
+  system "$2" --wait -P FORWARD DROP || return
+  system logger -t 5spot-guard "The FORWARD policy of $2 is now DROP, as Docker would have set it without the loan. If that cuts off a VM, run: sudo $2 -P FORWARD ACCEPT"
+}
+
+# docker_has_ipv6_network reports whether Docker has an IPv6 rule for an interface. Its chains exist
+# without such a network, too, and the rules in DOCKER-USER are the owner's.
+docker_has_ipv6_network() {
+  system ip6tables --wait -S 2>/dev/null | grep -v '^-A DOCKER-USER ' | grep -q '^-A DOCKER.* -[io] '
+}
+
+has_new_docker_bridge() { [ -d "$root/sys/class/net/docker0" ] && is_new links docker0; }
+
+# has_new_ipv6_bridge reports whether a new bridge has a global IPv6 address (scope 00).
+has_new_ipv6_bridge() {
+  while read -r _ _ _ scope _ link; do
+    if [ "$scope" = 00 ] && [ -d "$root/sys/class/net/$link/bridge" ] && is_new links "$link"; then
+      return 0
+    fi
+  done <"$root/proc/net/if_inet6"
+  return 1
+} 2>/dev/null
+
+# restore_for_docker leaves forwarding as Docker would have set it without the loan. From version 28,
+# Docker turns on IPv6 forwarding, and sets its policy, only for an IPv6 network. Earlier versions set
+# that policy themselves, even if forwarding is on.
+# shellcheck disable=SC2086 # a list of settings
+restore_for_docker() {
+  drop_for_docker ipv4 iptables
+  if docker_has_ipv6_network; then
+    drop_for_docker ipv6 ip6tables
+  elif ! has_new_ipv6_bridge; then
+    restore_forwarding $IPV6_ROUTER_SETTINGS
+  fi
+}
