@@ -6,11 +6,22 @@
 # PROXY_GROUP is the group of the user in the image haproxy.
 PROXY_GROUP=99
 
-# has_proxy_key reports whether k0smotron has written server.key in this attempt, which begins with the
-# token. An older file is the owner's.
+# is_fresh_upload FILE reports whether a file was written during this attempt, which begins with the token.
+# A file from before the clock was set back has a time in the future.
+is_fresh_upload() {
+  first_upload=$root$(values token)
+  if [ ! -f "$first_upload" ] || [ ! -f "$1" ]; then
+    return 1
+  fi
+  [ -z "$(find "$first_upload" -newer "$1")" ] && [ "$(stat -Lc %Y "$1")" -le "$(date +%s)" ]
+}
+
+# has_proxy_key reports whether k0smotron has written server.key. With spec.ingress, each attempt writes all
+# three files. Otherwise the key is the owner's.
 has_proxy_key() {
-  [ -f "$certs/server.key" ] || return 1
-  [ -z "$(find "$root$(values token)" -newer "$certs/server.key")" ]
+  for upload in ca.crt server.crt server.key; do
+    is_fresh_upload "$certs/$upload" || return 1
+  done
 }
 
 # close_proxy_key corrects the mode of the upload. It is 0644 before k0smotron 2.2, and a file that existed

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -66,12 +65,13 @@ exec `+need(t, "stat")+` "$@"`)
 // files are the paths of the user's files.
 func (h host) attempt(t *testing.T, files ...string) (status int) {
 	t.Helper()
-	join := Join{Machine: "ws-1", Token: "/etc/k0s.token", Uploaded: []string{proxyCerts + "/server.key"}, Files: files, Modes: map[string]string{}}
+	uploaded := []string{proxyCerts + "/ca.crt", proxyCerts + "/server.crt", proxyCerts + "/server.key"}
+	join := Join{Machine: "ws-1", Token: "/etc/k0s.token", Uploaded: uploaded, Files: files, Modes: map[string]string{}}
 	for i := range files {
 		h.write(t, StagedPath(i), "content")
 		join.Modes[StagedPath(i)] = "0644"
 	}
-	h.run(t, "echo token >etc/k0s.token; mkdir -p ."+proxyCerts+"; echo key >."+proxyCerts+"/server.key")
+	h.run(t, "echo token >etc/k0s.token; mkdir -p ."+proxyCerts+"; cd ."+proxyCerts+"; echo key | tee ca.crt server.crt >server.key")
 	for _, file := range JoinFiles(join) {
 		h.write(t, file.Path, file.Content)
 	}
@@ -143,13 +143,29 @@ func TestProxyKey_IsClosedAfterRefusal(t *testing.T) {
 
 func TestProxyKey_OfOwnerIsNotChanged(t *testing.T) {
 	t.Parallel()
-	h := newWorkstation(t, os.Getenv("PATH"))
-	h.run(t, "mkdir -p ."+proxyCerts+"; cd ."+proxyCerts+"; echo mine | tee server.key >server.pem")
-	require.NoError(t, os.Chtimes(h.root+proxyCerts+"/server.key", time.Time{}, time.Now().Add(-time.Hour)))
-	h.lend(t, Join{})
-	mode, _ := h.stat(t, proxyCerts+"/server.key")
-	require.EqualValues(t, 0o644, mode)
-	require.Equal(t, "mine\n", h.read(t, proxyCerts+"/server.pem"))
+	// Each script runs after the upload of the token.
+	for name, script := range map[string]string{
+		"older than the join":     "touch -t 200001010000 *",
+		"renewed during the join": "touch -t 200001010000 ca.crt; touch server.crt server.key",
+		"the only file":           "rm ca.crt server.crt; touch server.key",
+		"the clock was set back":  "touch -t 209901010000 *",
+		"the token is gone":       "rm ../../k0s.token",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newWorkstation(t, os.Getenv("PATH"))
+			h.run(t, "echo token >etc/k0s.token; mkdir -p ."+proxyCerts+"; cd ."+proxyCerts+
+				"; echo mine | tee ca.crt server.crt server.key >server.pem; "+script)
+			for _, file := range JoinFiles(Join{Machine: "ws-1", Token: "/etc/k0s.token"}) {
+				h.write(t, file.Path, file.Content)
+			}
+			status, output := h.sh(t, h.root+directory+"/join.sh", h.root)
+			require.Zero(t, status, output)
+			mode, _ := h.stat(t, proxyCerts+"/server.key")
+			require.EqualValues(t, 0o644, mode)
+			require.Equal(t, "mine\n", h.read(t, proxyCerts+"/server.pem"))
+		})
+	}
 }
 
 func TestFiles_GetTheirModeAndOwnerFromTheData(t *testing.T) {
