@@ -20,10 +20,9 @@ here=${0%/*} root=${1-}
 # k0smotron retries without a pause whenever the stderr of a failed attempt changes. So only the text of a
 # refusal goes there, through descriptor 3. It must not have a PID, a time or a measured figure.
 exec 3>&2
-case ${2-} in
-  '') exec 2>&1 ;;
-  check-programs) exec 2>/dev/null ;;
-esac
+if [ -z "${2-}" ]; then
+  exec 2>&1
+fi
 . "$here/clean.sh"
 . "$here/programs.sh"
 
@@ -80,8 +79,13 @@ check_owner() {
 }
 
 if [ "${2-}" = check-programs ]; then
-  check_programs
-  exit
+  exec 4>&1
+  errors=$(check_programs 2>&1 >&4)
+  status=$?
+  if [ -n "$errors" ]; then
+    say "The check for programs of killIfCommands printed: $errors" 2>/dev/null
+  fi
+  exit $status
 fi
 . "$here/desk.sh"
 if [ "${2-}" = check-owner ]; then

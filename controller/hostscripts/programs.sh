@@ -198,10 +198,11 @@ candidates() {
     END { exit (file != "./1/comm") }'
 }
 
-# ancestors sets started_by to the PIDs of this script and its ancestors, which include k0smotron's
-# SSH session.
+# ancestors sets started_by to the PIDs of this process and its ancestors, which include k0smotron's
+# SSH session. $$ would leave out a subshell.
 ancestors() {
-  started_by=' ' parent=$$
+  started_by=' '
+  read -r parent _ </proc/self/stat
   while [ "${parent:-0}" -gt 1 ]; do
     started_by="$started_by$parent "
     read_status "/proc/$parent"

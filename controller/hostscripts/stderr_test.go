@@ -30,6 +30,7 @@ func TestRefusal_StderrHasNoPID(t *testing.T) {
 	require.Equal(t, StatusProgramRuns, status)
 	require.Equal(t, "This machine does not join its cluster: java runs\n", stderr)
 	require.Contains(t, h.read(t, "journal"), "Process 9004711")
+	require.Contains(t, h.read(t, "journal"), "level=error pid=", "the diagnostics of the check")
 }
 
 func TestRefusal_StderrHasNoOutputOfOtherPrograms(t *testing.T) {
