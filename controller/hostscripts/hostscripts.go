@@ -190,6 +190,7 @@ func writeNetwork(write func(kind string, values ...string), join Join) {
 	write("metrics-port", join.PodNetwork.MetricsPort)
 	write("gobgp-port", join.PodNetwork.GoBGPPort)
 	write("pod-cidr", join.PodNetwork.CIDR)
+	write("services", strings.Split(join.PodNetwork.ServiceCIDRs, ",")...)
 	write("node-ip", join.NodeIPs...)
 	write("port", join.KubeletPort)
 	if !join.PortInProfile {

@@ -67,7 +67,7 @@ owners_subvolumes() {
 
 # settings_of_loan prints the first lines of the file "data".
 settings_of_loan() {
-  grep -E '^(cluster|owner|agent|command|argv|desk|token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download|skip-check) ' "$here/data"
+  grep -E '^(cluster|owner|agent|command|argv|desk|token|file|created|clean-up|reserve|isolation|mac|login|port|free-port|program|download|skip-check|services) ' "$here/data"
   printf 'reserved %s\n' "$(cat "$here/reserved-memory")"
   printf 'hostname %s\n' "$(uname -n)"
   k0s_directories | sed 's/^/directory /'

@@ -61,4 +61,7 @@ type PodNetwork struct {
 	GoBGPPort string
 	// CIDR is the IPv4 range of all pods. A source of firewalld that covers it admits them.
 	CIDR string
+	// ServiceCIDRs are the ranges of the Services, separated by commas. The isolation Full closes them to
+	// the owner's containers, VMs and VPN peers.
+	ServiceCIDRs string
 }

@@ -16,10 +16,11 @@ import (
 // its Cluster, or nil.
 func PodNetworkOf(child Child, cluster *unstructured.Unstructured) hostscripts.PodNetwork {
 	return hostscripts.PodNetwork{
-		BGPPort:     commonPort(child.DaemonSets, bgpPort),
-		MetricsPort: MetricsPort(child.DaemonSets),
-		GoBGPPort:   goBGPPort(child.DaemonSets),
-		CIDR:        regexp.MustCompile(`(\d+\.){3}\d+/\d+`).FindString(podRanges(child, cluster)),
+		BGPPort:      commonPort(child.DaemonSets, bgpPort),
+		MetricsPort:  MetricsPort(child.DaemonSets),
+		GoBGPPort:    goBGPPort(child.DaemonSets),
+		CIDR:         regexp.MustCompile(`(\d+\.){3}\d+/\d+`).FindString(podRanges(child, cluster)),
+		ServiceCIDRs: serviceCIDRs(child.DaemonSets),
 	}
 }
 
