@@ -19,17 +19,51 @@ docker_may_drop() {
   ! docker_settings | tr '\n\t\r' '   ' | grep -qE -e "$in_file" -e "$as_flag"
 }
 
-# drop_for_docker FAMILY PROGRAM sets the policy that a Docker omits if it first starts during a loan,
-# because it finds forwarding turned on. Without it, the LAN could reach the owner's containers and VPN.
+has_drop_policy() { system "$1" --wait -S FORWARD | grep -qx -e '-P FORWARD DROP'; }
+
+# set_docker_policy PROGRAM sets the policy that Docker omits if it finds forwarding turned on. Without it,
+# the LAN could reach the owner's containers and VPN.
+set_docker_policy() {
+  if ! docker_may_drop "$1" || has_drop_policy "$1"; then
+    return 0
+  fi
+  system "$1" --wait -P FORWARD DROP || return
+  system logger -t 5spot-guard "The FORWARD policy of $1 is now DROP, as Docker would have set it without the loan. If that cuts off a VM, run: sudo $1 -P FORWARD ACCEPT"
+}
+
+# drop_for_docker FAMILY PROGRAM sets that policy for a Docker that has first started during the loan.
 drop_for_docker() {
-  if ! was_off "net/$1/conf/all/forwarding" || ! system "$2" --wait -S DOCKER >/dev/null 2>&1; then
-    return 0
+  if was_off "net/$1/conf/all/forwarding" && system "$2" --wait -S DOCKER >/dev/null 2>&1; then
+    set_docker_policy "$2"
   fi
-  if ! docker_may_drop "$2" || system "$2" --wait -S FORWARD | grep -qx -e '-P FORWARD DROP'; then
-    return 0
+}
+
+# docker_policies prints "FAMILY PROGRAM" for each policy DROP that a host with Docker has.
+docker_policies() {
+  if [ ! -d "$root/sys/class/net/docker0" ]; then
+    return
   fi
-  system "$2" --wait -P FORWARD DROP || return
-  system logger -t 5spot-guard "The FORWARD policy of $2 is now DROP, as Docker would have set it without the loan. If that cuts off a VM, run: sudo $2 -P FORWARD ACCEPT"
+  if has_drop_policy iptables; then
+    echo ipv4 iptables
+  fi
+  if has_drop_policy ip6tables; then
+    echo ipv6 ip6tables
+  fi
+}
+
+# keep_docker_policies restores those of the join after a boot, unless Docker has started before k0s.
+keep_docker_policies() {
+  while read -r family program; do
+    if grep -qsx 0 "$root/proc/sys/net/$family/conf/all/forwarding"; then
+      set_docker_policy "$program"
+    fi
+  done <"$record/docker-drops"
+}
+
+# has_icc_rule reports whether the output of iptables -S in its input has the rule of a network with
+# icc=false. That is "-A FORWARD -i BRIDGE -o BRIDGE -j DROP", and from Docker 28 in DOCKER-FORWARD.
+has_icc_rule() {
+  awk '/^-A (DOCKER-)?FORWARD -i [^ ]+ -o [^ ]+ -j DROP$/ && $4 == $6 { found = 1 } END { exit !found }'
 }
 
 # docker_has_ipv6_network reports whether Docker has an IPv6 rule for an interface. Its chains exist

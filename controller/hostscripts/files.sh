@@ -229,10 +229,13 @@ remove_token() {
   touch "$record/token-removed"
 }
 
-# remove_pod_files removes the logs of the pods, and notes the IDs of their containers for
-# restore_firewall. Only the data of k0s attributes them to the cluster, so it runs before k0s reset.
+# note_containers records the IDs of the cluster's containers, by which undo_rules recognizes their rules.
+note_containers() { in_sandboxes '[0-9a-f]{64,}' | grep -xE '.{64}' >>"$record/containers"; }
+
+# remove_pod_files removes the logs of the pods. Only the data of k0s attributes them to the cluster, so it
+# runs before k0s reset.
 remove_pod_files() {
-  in_sandboxes '[0-9a-f]{64,}' | grep -xE '.{64}' >>"$record/containers"
+  note_containers
   for pod in "$kubelet_dir"/pods/*; do
     for logs in "$root"/var/log/pods/*_"${pod##*/}"; do
       if [ -d "$pod" ] && [ -d "$logs" ]; then

@@ -191,9 +191,15 @@ func TestFull_RoutesFromVPNOnlyAsWithoutTheLoan(t *testing.T) {
 		"a subnet router with NAT": {nil, `protect once
 nft 'table inet router { chain out { type nat hook postrouting priority 100; iifname wg0 masquerade; }; }'
 open peer` + office},
-		"the owner turns forwarding on": {nil, `protect once; mkdir "$root/etc/sysctl.d"; file=$root/etc/sysctl.d/router.conf
-until echo 'net.ipv4.ip_forward = 1' >"$file" && [ "$file" -nt "$record/settings" ]; do :; done
+		"the owner turns forwarding on": {nil, `protect once; configure router.conf 'net.ipv4.ip_forward = 1'
 protect once; open peer 192.0.2.1:80; closed peer [2001:db8::1]:80`},
+		"one of the user's files does": {nil, `echo 'file /etc/sysctl.d/k8s.conf' >>"$record/data"
+configure k8s.conf 'net.ipv4.ip_forward = 1'; protect once; vpn_is_closed`},
+		"the VPN has the default route": {nil, `ip route replace default dev wg0; ip -6 route replace default dev wg0
+open office 10.8.0.2:80 [2001:db8:8::2]:80
+protect once; vpn_is_closed
+closed office 10.8.0.2:80 [2001:db8:8::2]:80
+ip route replace default via 192.0.2.1; protect once`},
 		// The kernel's tunnels send their encrypted packets like this: from the tunnel, with the host's address.
 		"the tunnel's own packets": {nil, `protect once; echo 1 >/proc/sys/net/ipv4/conf/wg0/accept_local
 office nft 'table ip outer { chain in { type filter hook input priority 0; udp dport 51820 counter; }; }'
@@ -205,6 +211,8 @@ await office sh -c 'nft list table ip outer | grep "packets 1"'`},
 			t.Parallel()
 			h := newHostWithRealIptables(t, Join{HasOwner: true, Isolation: "Full"}, test.forwarding...)
 			require.Empty(t, h.inOffice(t, withForwarding+test.steps+`
+closed container [2001:db8::1]:80
+nft 'table ip6 docker { chain leaving { type nat hook postrouting priority 100; iifname docker0 masquerade; }; }'
 open host 10.8.0.2:80
 open container 10.8.0.2:80`+office+`
 open vm 192.0.2.1:80`+clusterWorks))

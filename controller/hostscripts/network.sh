@@ -4,6 +4,7 @@
 # owner has changed since the join.
 # shellcheck source-path=SCRIPTDIR
 . "$here/docker.sh"
+. "$here/savedrules.sh"
 
 # The settings that k0s and the kubelet make. One is restored only while it has this value.
 KERNEL_SETTINGS='vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1
@@ -48,6 +49,7 @@ record_network() {
   ls "$root/sys/class/net" >"$record/links"
   find "$root/proc/sys/net/ipv6/conf" -mindepth 1 -maxdepth 1 ! -name all ! -name default | sed 's|.*/||' >"$record/ipv6-links"
   list_nftables >"$record/nftables" || rm "$record/nftables"
+  docker_policies >"$record/docker-drops"
   system ip route show >"$record/routes" || rm "$record/routes"
   for version in 4 6; do
     system ip -$version rule show >"$record/rules$version" || rm "$record/rules$version"
@@ -160,6 +162,7 @@ restore_firewall() {
       fi
     done
   done
+  clean_saved_rules
   if has_old_iptables; then
     rewrite_filter iptables
     rewrite_filter ip6tables
@@ -236,18 +239,32 @@ is_unused() {
   ! printf '%s\n' "$content" | grep -qvE '^[[:space:]]*(table .*|chain (INPUT|OUTPUT|FORWARD|PREROUTING|POSTROUTING) .|type .* policy accept;|[}])?$'
 }
 
-# configured_settings prints the lines of the sysctl files that the owner has written since the join.
+# new_sysctl_files prints those that the owner has written since the join. The user's files are the cluster's.
+new_sysctl_files() {
+  find "$root/etc/sysctl.conf" "$root/etc/sysctl.d" -type f -newer "$record/settings" | while IFS= read -r file; do
+    if ! recorded file | grep -qxF "${file#"$root"}"; then
+      printf '%s\n' "$file"
+    fi
+  done
+} 2>/dev/null
+
+# configured_settings prints the settings in those files, in the form of the lists above. ip_forward is
+# another name for the forwarding of all interfaces, which also sets the default.
 configured_settings() {
-  find "$root/etc/sysctl.conf" "$root/etc/sysctl.d" -type f -newer "$record/settings" -exec cat {} + 2>/dev/null |
-    sed '/^ *[#;]/d; s/ip_forward/conf.all.forwarding conf.default.forwarding/' | tr . /
+  new_sysctl_files | while IFS= read -r file; do
+    sed 's/[#;].*//; s/[[:space:]]//g; s/^-//; s|[.]|/|g; s|/ip_forward=|/conf/all/forwarding=|' "$file"
+    echo
+  done | sed 'p; s|/all/forwarding=|/default/forwarding=|'
 }
 
-# restore_settings SETTING... skips settings that the owner has configured since the join.
+# restore_settings SETTING... skips settings for which the owner has configured that value since the join.
 restore_settings() {
   configured=$(configured_settings)
   for setting; do
-    name=${setting%=*} file=$root/proc/sys/${setting%=*}
-    case $configured in *"${name#*/*/}"*) continue ;; esac
+    if printf '%s\n' "$configured" | grep -qxF "$setting"; then
+      continue
+    fi
+    file=$root/proc/sys/${setting%=*}
     before=$(sed -n "s|^$file:||p" "$record/settings")
     if [ -n "$before" ] && [ "$before" != "${setting#*=}" ]; then
       replace_setting "$file" "${setting#*=}" "$before"
@@ -310,9 +327,13 @@ restore_forwarding() {
   done
 }
 
-# unload_bridge_filter uses rmmod, because modprobe -r would also unload the module bridge, which
-# deletes the bridges of the owner.
-unload_bridge_filter() {
+# restore_bridge_filter SETTING... leaves the filter on for a Docker network with icc=false. It uses rmmod,
+# because modprobe -r would also unload the module bridge, which deletes the bridges of the owner.
+restore_bridge_filter() {
+  if system iptables --wait -S 2>/dev/null | has_icc_rule; then
+    return
+  fi
+  restore_settings "$@"
   if is_new modules br_netfilter; then
     system rmmod br_netfilter 2>/dev/null
   fi
@@ -328,13 +349,13 @@ restore_network() {
   fi
   restore_settings $KERNEL_SETTINGS
   if has_own_network; then
-    unload_bridge_filter
+    restore_bridge_filter
     return
   fi
-  restore_settings $NETWORK_SETTINGS $BRIDGE_SETTINGS
+  restore_settings $NETWORK_SETTINGS
   remove_routes
   remove_links
-  unload_bridge_filter
+  restore_bridge_filter $BRIDGE_SETTINGS
   if ! $new_bridge; then
     restore_forwarding $ROUTER_SETTINGS
   elif has_new_docker_bridge; then

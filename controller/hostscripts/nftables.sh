@@ -5,11 +5,10 @@
 # NFS servers trust the address that a pod gets by SNAT, and the user ID that it claims.
 NFS='ct status snat meta l4proto { 6, 17 } th dport { 111, 2049 }'
 
-# A connection that a peer of a tunnel begins, without NAT. The host's own encrypted packets also come
-# from the tunnel's interface, but they have its address. After routing, iiftype is that of the outgoing
-# interface, so the kind identifies a tunnel.
-TUNNEL_KINDS='{ "wireguard", "tun", "ovpn", "ovpn-dco", "ppp", "xfrm", "vti" }'
-FROM_TUNNEL="meta iifkind $TUNNEL_KINDS ct direction original ct status & (snat | dnat) == 0 fib saddr type != local"
+# A connection that the host routes without NAT, and neither from nor to a pod. After routing, bridged frames
+# have no iif. The encrypted packets of a tunnel have one, but they also have the host's address.
+ROUTED='iif != 0 iifname != "kube-bridge" oifname != "kube-bridge" ct direction original'
+ROUTED="$ROUTED ct status & (snat | dnat) == 0 fib saddr type != local"
 
 # routed_links prints the interfaces with a default route or the route to the API server.
 routed_links() {
@@ -49,21 +48,51 @@ closed_routes() {
   done
 }
 
-# forwards_for_owner FAMILY reports whether the host would forward packets without the loan, too.
-forwards_for_owner() {
-  grep -qF "/$1/conf/" "$record/forwarding" || configured_settings | grep -qE "$1/conf/.*forwarding *= *1"
+# forwards_only_for_k0s FAMILY reports whether the host would forward nothing without the loan, and all pods
+# are on kube-bridge.
+forwards_only_for_k0s() {
+  if [ -n "${others-}" ] || grep -qF "/$1/conf/" "$record/forwarding"; then
+    return 1
+  fi
+  ! configured_settings | grep -qx "net/$1/conf/.*/forwarding=1"
 }
 
-# closed_tunnels prints rules that keep the peers of a VPN from the LAN of each interface of its input,
-# if the host forwards only for k0s. A subnet router still works, because it uses NAT.
-closed_tunnels() {
-  while read -r link; do
-    for family in ipv4 ipv6; do
-      if [ -z "${others-}" ] && ! forwards_for_owner $family; then
-        echo "meta nfproto $family oifname \"$link\" $FROM_TUNNEL drop"
-      fi
-    done
+# closed_without_nat prints a rule for each such IP family. Containers, hotspots and subnet routers still
+# work, because they use NAT.
+closed_without_nat() {
+  for family in ipv4 ipv6; do
+    if forwards_only_for_k0s $family; then
+      echo "meta nfproto $family $ROUTED drop"
+    fi
   done
+}
+
+# cluster_links prints the interfaces through which other Nodes may reach this one.
+cluster_links() {
+  {
+    routed_links
+    cat "$record/ip-guarded" "$record/ip6-guarded"
+  } 2>/dev/null | grep . | sort -u
+}
+
+# own_addresses prints those of the host.
+own_addresses() { system ip -oneline address show scope global | awk '{ sub(/\/.*/, "", $4); print $4 }'; }
+
+# sent_to VERDICT prints a rule for each address or range of its input, which matches the destination before DNAT.
+sent_to() { sed -n "s|^[0-9./][0-9./]*\$|ct original ip daddr & $1|p; s|^[0-9a-f]*:[0-9a-f:./]*\$|ct original ip6 daddr & $1|p"; }
+
+# closed_cluster prints the rules that keep the owner's networks from pods and Services, for which the cluster
+# accepts traffic ahead of his rules. A connection without DNAT goes to an office server that merely lies in
+# the Service range, and one to an address of the host goes to a published port.
+closed_cluster() {
+  if [ -z "$(recorded owner)" ]; then
+    return
+  fi
+  cluster_links | sed 's/.*/iifname "&" return/'
+  echo 'oifname "kube-bridge" ct status & dnat == 0 drop'
+  echo 'ct status & dnat == 0 return'
+  own_addresses | sent_to return
+  recorded services | sent_to drop
 }
 
 # kubelet_port prints the port from the flags, or else from the worker profile, or else the default.
@@ -85,7 +114,8 @@ accept_through() { sed 's/.*/oifname "&" accept/'; }
 # holds, whatever kube-router accepts. The chains run after NAT and IPVS, where a connection with DNAT is
 # one to a Service or to a port of a container, and one without SNAT goes to a pod or Node of the cluster.
 # NodeLocal DNSCache turns off connection tracking for its addresses. A card that is no uplink can be
-# a hotspot, so it still reaches other cards and VPNs, but no containers and VMs.
+# a hotspot, so it still reaches other cards and VPNs, but no containers and VMs. from_owner gets the
+# connections of containers, VMs and VPN peers; tun-* are the tunnels of kube-router.
 firewall() {
   dns=$(name_servers | accept_to 'meta l4proto { 6, 17 } th dport 53')
   cat <<RULES
@@ -105,7 +135,10 @@ table inet fivespot {
   }
   chain through_host {
     type filter hook forward priority 200
-    ct status confirmed,dnat accept
+    ct status confirmed accept
+    meta iifkind { "bridge", "veth", "tun" } iifname != "kube-bridge" jump from_owner
+    meta iiftype != ether iifname != "tun-*" jump from_owner
+    ct status dnat accept
     $(uplinks | closed_routes)
     $(uplinks | accept_through)
     $(cards | accept_through)
@@ -113,9 +146,12 @@ table inet fivespot {
     meta oifkind "tun" accept
     $(cards | closed_routes)
   }
+  chain from_owner {
+    $(closed_cluster)
+  }
   chain to_networks {
     type filter hook postrouting priority 200
-    $(uplinks | closed_tunnels)
+    $(closed_without_nat)
     iifname != "kube-bridge" accept
     ct direction reply accept
     $dns

@@ -88,13 +88,19 @@ keep_advertisements() {
 }
 
 # keep_bridges adds bridge_rule, unless the firewall has seen bridged frames before the join. In a
-# chain that iptables cannot read, it could neither find nor delete that rule again.
+# chain that iptables cannot read, it could neither find nor delete that rule again. It moves the rule to
+# the end if it hides one for icc=false, which Docker before 28 appends.
 keep_bridges() {
   for program in iptables ip6tables; do
-    if was_on net/bridge/bridge-nf-call-$program || bridge_rule $program -C >/dev/null 2>&1; then
+    if was_on net/bridge/bridge-nf-call-$program; then
       continue
-    elif system $program --wait -S FORWARD >/dev/null 2>&1; then
+    fi
+    chain=$(system $program --wait -S FORWARD 2>/dev/null) || continue
+    if ! bridge_rule $program -C >/dev/null 2>&1; then
       bridge_rule $program -A
+    elif printf '%s\n' "$chain" | sed -n '/--comment 5spot -j ACCEPT$/,$p' | has_icc_rule; then
+      bridge_rule $program -A
+      bridge_rule $program -D # deletes the first of the two
     fi
   done
 }
@@ -142,6 +148,14 @@ free_port() {
   fi
 }
 
+# keep_pods_routed turns forwarding on again after "sysctl --system" on a hardened host. It requires the
+# loaded rule of closed_without_nat, so that the host still routes nothing for others.
+keep_pods_routed() {
+  if forwards_only_for_k0s ipv4 && [ -d "$root/sys/class/net/kube-bridge" ]; then
+    replace_setting "$root/proc/sys/net/ipv4/conf/all/forwarding" 0 1
+  fi
+}
+
 # protect fails if pods could reach the networks of the owner.
 protect() {
   if ! needs_plugins_on_host; then
@@ -165,14 +179,20 @@ protect() {
   if [ "$isolation" = Full ]; then
     report_networks
     free_port
-    keep_firewall
+    keep_firewall || return
+    keep_pods_routed
   fi
+  return 0
 }
 
 once() {
   record_first_start
   remember_servers
+  if ! has_own_network; then
+    keep_docker_policies
+  fi
   protect || return
+  clean_saved_rules
   if needs_plugins_on_host; then
     show_plugins
   fi
@@ -209,11 +229,15 @@ repeat() {
     fi
     protect
     follow_name_servers
+    clean_saved_rules
   done
 }
 
 # stopped removes the pairs of forwarding.sh. Without repeat, they would hide the rules that the owner appends.
-stopped() { remove_forward_rules "$PAIRS"; }
+stopped() {
+  remove_forward_rules "$PAIRS"
+  clean_saved_rules
+}
 
 # before_k0s fails without the protection. If k0s has a network namespace, this runs there. It removes
 # the cgroups of the pods that ended with k0s, as soon as they are empty, because the kubelet would

@@ -203,7 +203,9 @@ UNIT
   system systemctl restart 5spot-guard.service
 }
 
+# remove_units is part of every clean-up, so it also does the last work of 5spot-protect.service.
 remove_units() {
+  clean_saved_rules
   hide_plugins
   if [ -n "$(recorded mac)" ]; then
     remove_dedicated_ip

@@ -76,6 +76,37 @@ own_rules() {
   done 2>/dev/null | grep -E '5spot|node port' || true
 }
 
+# library COMMANDS runs functions of the record, as a clean-up does.
+library() { root=$root sh -c '. "$0/clean.sh"; load_record; read_unit; '"$1" "$record" >&2; }
+
+# forwarding VALUE sets that of both IP families.
+forwarding() { echo "$1" | tee /proc/sys/net/ipv4/ip_forward /proc/sys/net/ipv6/conf/all/forwarding >/dev/null; }
+
+# record_kernel gives the host the settings of this network namespace, and records them as a join does.
+record_kernel() {
+  mkdir -p "$root/proc/sys"
+  ln -s /proc/sys/net "$root/proc/sys/net"
+  library 'record_network || true'
+}
+
+# configure FILE LINE writes a file in /etc/sysctl.d. It waits until the clock of the file system has advanced.
+configure() {
+  mkdir -p "$root/etc/sysctl.d"
+  until [ -n "$(find "$root/etc/sysctl.d" -name "$1" -newer "$record/settings")" ]; do
+    printf '%s\n' "$2" >"$root/etc/sysctl.d/$1"
+  done
+}
+
+# dual_stack gives the pod an IPv6 address, and the Service fd00:96::2.
+dual_stack() {
+  ip address add fd00:244::1/64 dev kube-bridge nodad
+  at pod ip address add fd00:244::2/64 dev eth0 nodad
+  at pod ip route add default via fd00:244::1
+  office ip route add fd00:244::/64 via 2001:db8::20
+  office ip route add fd00:96::/108 via 2001:db8::20
+  nft 'table ip6 cluster { chain forwarded { type nat hook prerouting priority -100; ip6 daddr fd00:96::2 dnat to fd00:244::2; }; }'
+}
+
 # The kernel loads br_netfilter for k0s.
 echo 1 | tee /proc/sys/net/bridge/bridge-nf-call-ip*tables >/dev/null
 start_cluster host 192.0.2.20
