@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -13,23 +14,41 @@ import (
 )
 
 // runJob runs the command of the guide's Job with other args, as a task that has already failed the
-// given number of times.
+// given number of times. If failures is "", the Job has no env.
 func runJob(t *testing.T, failures string, args ...string) (output string, status int) {
+	return runManifest(t, jobManifest(t), failures, args...)
+}
+
+func jobManifest(t *testing.T) string {
+	return submatches("(?s)```yaml\n(.*?)```", readWhole(t, "guides/workloads.md"))[0]
+}
+
+func runManifest(t *testing.T, manifest, failures string, args ...string) (output string, status int) {
 	var job batchv1.Job
-	example := submatches("(?s)```yaml\n(.*?)```", readWhole(t, "guides/workloads.md"))[0]
-	require.NoError(t, yaml.UnmarshalStrict([]byte(example), &job))
+	require.NoError(t, yaml.UnmarshalStrict([]byte(manifest), &job))
 	container := job.Spec.Template.Spec.Containers[0]
 	command := slices.Concat(container.Command, args)
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
-	cmd.Env = os.Environ()
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "MAX_FAILURES=3"}
 	for _, variable := range container.Env {
-		if variable.ValueFrom.FieldRef.FieldPath == "metadata.annotations['"+batchv1.JobIndexFailureCountAnnotation+"']" {
+		if failures != "" && variable.ValueFrom.FieldRef.FieldPath == "metadata.annotations['"+batchv1.JobIndexFailureCountAnnotation+"']" {
 			cmd.Env = append(cmd.Env, variable.Name+"="+failures)
 		}
 	}
 	printed, err := cmd.Output()
 	require.NotNil(t, cmd.ProcessState, err)
 	return string(printed), cmd.ProcessState.ExitCode()
+}
+
+// substituted returns the guide's Job as written, and after each tool has expanded it without variables.
+// Flux also turns $$ into $. Some implementations of envsubst remove $1, too.
+func substituted(t *testing.T) map[string]string {
+	manifest := jobManifest(t)
+	return map[string]string{
+		"as written": manifest,
+		"envsubst":   regexp.MustCompile(`\$(\w+|\{\w+\})`).ReplaceAllString(manifest, ""),
+		"Flux":       regexp.MustCompile(`\$(?:(\$)|\{[^}]*\})`).ReplaceAllString(manifest, "$1"),
+	}
 }
 
 // replaceSleep puts a script named sleep first in PATH.
@@ -42,6 +61,12 @@ func replaceSleep(t *testing.T, script string) {
 func TestJob_FailsWithoutArgs(t *testing.T) {
 	_, status := runJob(t, "0")
 	require.Positive(t, status)
+}
+
+func TestJob_HasNothingToSubstitute(t *testing.T) {
+	for tool, manifest := range substituted(t) {
+		require.Equal(t, jobManifest(t), manifest, tool)
+	}
 }
 
 // Kubernetes applies a podFailurePolicy only to a pod that has failed.
@@ -75,17 +100,22 @@ func TestJob_PausesOnlyAfterARepeatedFailure(t *testing.T) {
 	}{
 		"first failure":           {"0", "exit 3", 3, false},
 		"second failure":          {"1", "exit 3", 3, true},
+		"eleventh failure":        {"10", "exit 3", 3, true},
 		"success after a failure": {"1", "exit 0", 0, false},
+		"failure without env":     {"", "exit 3", 3, false},
+		"success without env":     {"", "exit 0", 0, false},
 	} {
-		t.Run(name, func(t *testing.T) {
-			output, status := runJob(t, tt.failures, "sh", "-c", tt.program)
-			require.Equal(t, tt.status, status)
-			if tt.pauses {
-				require.Contains(t, output, "slept")
-			} else {
-				require.Empty(t, output)
-			}
-		})
+		for tool, manifest := range substituted(t) {
+			t.Run(name+", "+tool, func(t *testing.T) {
+				output, status := runManifest(t, manifest, tt.failures, "sh", "-c", tt.program)
+				require.Equal(t, tt.status, status)
+				if tt.pauses {
+					require.Contains(t, output, "slept")
+				} else {
+					require.Empty(t, output)
+				}
+			})
+		}
 	}
 }
 
