@@ -33,6 +33,7 @@ func TestCRD_OnAPIServer(t *testing.T) {
 	t.Run("bad values are refused", s.refusesBadValues)
 	t.Run("clusterName cannot be changed", s.refusesAnotherCluster)
 	t.Run("absent fields take their defaults", s.fillsDefaults)
+	t.Run("server-side apply can empty a template", s.emptiesATemplate)
 	t.Run("killIfCommands survives a round trip", s.keepsKillIfCommands)
 	t.Run("a typed client loses nothing", s.typedClientLosesNothing)
 	t.Run("status survives a round trip", s.keepsStatus)

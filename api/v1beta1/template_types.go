@@ -19,8 +19,9 @@ type ObjectTemplate struct {
 	// +optional
 	Metadata *TemplateMetadata `json:"metadata,omitempty"`
 	// spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
-	// error.
+	// error. The spec of a RemoteMachine must not be empty.
 	// +required
+	// +kubebuilder:default={}
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object

@@ -118,7 +118,6 @@ func (s server) refusesBadValues(t *testing.T) {
 		{change{"spec.clusterName", ""}, "spec.clusterName", "Required value"},
 		{change{"spec.bootstrapSpec", ""}, "spec.bootstrapSpec", "Required value"},
 		{change{"spec.bootstrapSpec.kind", ""}, "spec.bootstrapSpec.kind", "Required value"},
-		{change{"spec.bootstrapSpec.spec", ""}, "spec.bootstrapSpec.spec", "Required value"},
 		{change{"spec.infrastructureSpec", ""}, "spec.infrastructureSpec", "Required value"},
 		{change{"spec.schedule.timezone", "''"}, "spec.schedule.timezone", "at least 1 chars long"},
 		{change{"spec.schedule.timezone", strings.Repeat("z", 65)}, "spec.schedule.timezone", "64"},

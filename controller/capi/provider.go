@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -39,10 +40,15 @@ func BootstrapWith(sm *v1beta1.ScheduledMachine, checks k0smotron.Checks) (*unst
 // Infrastructure builds the infrastructure object in the same way.
 func Infrastructure(sm *v1beta1.ScheduledMachine) (*unstructured.Unstructured, error) {
 	object, err := provided(sm, sm.Spec.InfrastructureSpec, "spec.infrastructureSpec")
-	if err == nil {
-		k0smotron.ExtendInfrastructure(sm, object)
+	if err != nil {
+		return nil, err
 	}
-	return object, err
+	// An omitted spec defaults to {}, which k0smotron's CRD accepts. Other providers may need no field.
+	if spec, _ := object.Object["spec"].(map[string]any); len(spec) == 0 && object.GetKind() == "RemoteMachine" {
+		return nil, errors.New("spec.infrastructureSpec.spec: is missing or empty; give the address and sshKeyRef of the host, or a pool")
+	}
+	k0smotron.ExtendInfrastructure(sm, object)
+	return object, nil
 }
 
 func provided(sm *v1beta1.ScheduledMachine, template v1beta1.ObjectTemplate, path string) (*unstructured.Unstructured, error) {

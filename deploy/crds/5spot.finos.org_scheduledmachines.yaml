@@ -146,9 +146,10 @@ spec:
                             !k.startsWith('5spot.finos.org/'))
                     type: object
                   spec:
+                    default: {}
                     description: |-
                       spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
-                      error.
+                      error. The spec of a RemoteMachine must not be empty.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -280,9 +281,10 @@ spec:
                             !k.startsWith('5spot.finos.org/'))
                     type: object
                   spec:
+                    default: {}
                     description: |-
                       spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
-                      error.
+                      error. The spec of a RemoteMachine must not be empty.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -1572,9 +1574,10 @@ spec:
                             !k.startsWith('5spot.finos.org/'))
                     type: object
                   spec:
+                    default: {}
                     description: |-
                       spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
-                      error.
+                      error. The spec of a RemoteMachine must not be empty.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -1706,9 +1709,10 @@ spec:
                             !k.startsWith('5spot.finos.org/'))
                     type: object
                   spec:
+                    default: {}
                     description: |-
                       spec is the spec of the object. The provider's CRD validates it, and an unknown field is an
-                      error.
+                      error. The spec of a RemoteMachine must not be empty.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:

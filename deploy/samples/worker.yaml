@@ -13,7 +13,9 @@ spec:
 apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
 kind: K0sWorkerConfig
 metadata: {name: worker-1, namespace: team-a}
-spec: {}
+spec:
+  # The default. Keep at least one field here, because server-side apply cannot remove the last one.
+  useSystemHostname: false
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: RemoteMachine

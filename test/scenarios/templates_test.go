@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"5spot.finos.org/node-reclaim/api/v1beta1"
+	"5spot.finos.org/node-reclaim/test/sim"
 )
 
 func TestLentMachine_IsKeptWhenItsTemplatesChangeVersion(t *testing.T) {
@@ -23,4 +26,28 @@ func TestLentMachine_IsKeptWhenItsTemplatesChangeVersion(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The CRD turns an omitted spec.infrastructureSpec.spec into {}.
+func TestOmittedInfrastructure_IsAnInvalidSpec(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.w.Add(d.Name, func(sm *v1beta1.ScheduledMachine) { sm.Spec.InfrastructureSpec.Spec.Raw = []byte("{}") })
+		d.awaitCondition("TemplatesValid=False/InvalidSpec", "spec.infrastructureSpec.spec")
+		d.awaitCondition("Ready=False/InvalidSpec", "spec.infrastructureSpec.spec")
+		d.staysOut()
+	})
+}
+
+func TestOmittedInfrastructure_KeepsALoanThatCanStillEnd(t *testing.T) {
+	eachLent(t, specNoGrace, map[string]func(hostFixture){
+		"schedule":    func(d hostFixture) { d.spec(specClosed) },
+		"kill switch": func(d hostFixture) { d.spec(specKill) },
+		"reclaim":     func(d hostFixture) { d.Start(sim.Program) },
+	}, func(_ *testing.T, d hostFixture, end func(hostFixture)) {
+		d.spec(`"infrastructureSpec":{"spec":{"address":null,"port":null,"user":null,"sshKeyRef":null}}`)
+		d.awaitCondition("TemplatesValid=False/InvalidSpec", "spec.infrastructureSpec.spec")
+		d.staysIn()
+		end(d)
+		d.await("the Machine is gone and the host is clean", func() bool { return d.Machine() == nil && d.Clean() })
+	})
 }
