@@ -14,17 +14,17 @@ const (
 	refillInterval = 15 * time.Second
 )
 
-// Purpose is why a host is probed. Its value is the number of tokens that the probe has to leave for
-// more urgent ones.
+// Purpose is why a host is probed, in the order of urgency. A probe leaves one token for each purpose
+// that is more urgent.
 type Purpose int
 
 const (
-	// Emergency is a reclaim or the kill switch.
-	Emergency Purpose = iota
+	// Routine is a join, a wake, or the check of a host whose kubelet does not report.
+	Routine Purpose = iota
 	// Departure is any other removal of a Machine, and the check of the host afterwards.
 	Departure
-	// Routine is a join, a wake, or the check of a host whose kubelet does not report.
-	Routine
+	// Emergency is a reclaim or the kill switch.
+	Emergency
 )
 
 // LimitError is returned instead of a probe that the Limiter does not allow yet.
@@ -35,8 +35,9 @@ type LimitError struct {
 
 func (*LimitError) Error() string { return "the host has been probed too often" }
 
-// Limiter limits the SSH probes of each host, whatever makes a reconcile repeat. Otherwise sshguard would
-// block the controller's address. The zero value is ready for use, and nil allows every probe.
+// Limiter limits the SSH probes of each host, whatever makes a reconcile repeat. That bounds a storm, but
+// only an allow list keeps sshguard from blocking the controller's address. The zero value is ready for
+// use, and nil allows every probe.
 type Limiter struct {
 	mu sync.Mutex
 	// fullAt is when each bucket is full again. Full buckets are removed.
@@ -55,7 +56,8 @@ func (l *Limiter) take(namespace, address string, purpose Purpose) error {
 	defer l.mu.Unlock()
 	now, host := time.Now(), bucket{namespace, canonical(address)}
 	fullAt := times.Later(l.fullAt[host], now).Add(refillInterval)
-	usable := time.Duration(bucketSize-purpose) * refillInterval
+	reserved := Emergency - purpose
+	usable := time.Duration(bucketSize-reserved) * refillInterval
 	if delay := fullAt.Sub(now) - usable; delay > 0 {
 		return &LimitError{Delay: delay}
 	}

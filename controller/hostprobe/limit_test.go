@@ -33,6 +33,15 @@ func TestLimiter_KeepsProbesForMoreUrgentPurposes(t *testing.T) {
 	})
 }
 
+func TestHosts_WithoutAPurposeLeaveTheReservedProbes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l Limiter
+		useUp(&l, "a", "ws-1:22", Hosts{}.purpose)
+		require.NoError(t, l.take("a", "ws-1:22", Departure))
+		require.NoError(t, l.take("a", "ws-1:22", Emergency))
+	})
+}
+
 func TestLimiter_AllowsTenProbesInAMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l Limiter
