@@ -4,10 +4,15 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
+	"sync"
 )
 
+var cachedHash = sync.OnceValue(computeHash) //nolint:gochecknoglobals // the embedded scripts never change
+
 // Hash returns a hash of the code of all scripts. Comments and indentation do not count.
-func Hash() string {
+func Hash() string { return cachedHash() }
+
+func computeHash() string {
 	sum := sha256.New()
 	entries, _ := scripts.ReadDir(".") // embedded
 	for _, entry := range entries {
