@@ -124,7 +124,7 @@ func (p *plugin) build(cmd *cobra.Command, o *lendOptions, names []string, until
 		return nil, err
 	}
 	printNotes(cmd, o.lowerLogins(found.Hosts), o.zoneNotes(found.Hosts, model), wakeNotes(found.Hosts),
-		o.returnNotes(model, returnAfter), o.programNotes(), o.commentNotes(), o.versionNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
+		o.returnNotes(model, returnAfter), o.programNotes(), o.commentNotes(), o.sources.Warnings(), model.Warnings(len(found.Hosts)))
 	current, _, _ := p.config.Namespace() // a dry run needs no kubeconfig, and connect reports its errors
 	zone, _ := localZone()
 	return model.Build(found.Hosts, cmp.Or(cmd.Flag("namespace").Value.String(), model.GetNamespace(), current, "default"), zone, until)

@@ -149,14 +149,6 @@ func (o *lendOptions) commentNotes() (notes []string) {
 	return notes
 }
 
-// versionNotes only warns, because a host may get k0s from elsewhere.
-func (o *lendOptions) versionNotes() []string {
-	if version := lend.K0sVersion(inventory.Clean(o.k0sVersion)); version == "" || regexp.MustCompile(`^v\d+\.\d+\.\d+`).MatchString(version) {
-		return nil
-	}
-	return []string{fmt.Sprintf("Warning: --k0s-version %.40q cannot be downloaded; give a release of k0s, for example v1.37.4+k0s.0.", o.k0sVersion)}
-}
-
 // keptNotes points out that --for has opened machines to which the template did not apply.
 func (o *lendOptions) keptNotes(machines []*lend.Machine) []string {
 	var names []string

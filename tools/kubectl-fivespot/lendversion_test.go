@@ -34,3 +34,24 @@ func TestLend_ComparesTheVersionWhereverItIs(t *testing.T) {
 	require.Contains(t, lendNotes(t, api, host+"--k0s-version=1.37.4"),
 		`{"spec":{"bootstrapSpec":{"spec":{"version":null}},"machineTemplate":{"version":"v1.37.4+k0s.0"}}}`)
 }
+
+func TestLend_AcceptsOnlyAVersionThatClusterAPIAccepts(t *testing.T) {
+	for typed, want := range map[string]string{
+		"1.37.4": "v1.37.4+k0s.0", "V1.37.4-k0s.1": "v1.37.4+k0s.1", "v1.38.0-rc.1+k0s.0": "v1.38.0-rc.1+k0s.0",
+		"1.37": "", "v1.37+k0s.0": "", "1.37.x": "", "1.37.4.1": "", "1.037.4": "", "1.37.4+": "", "1.37.4+k0s_0": "",
+	} {
+		manifest, notes := dryRun(t, twoHosts, "--ssh-secret=k", "--k0s-version="+typed)
+		if want == "" {
+			require.Empty(t, manifest, typed)
+			require.Contains(t, notes, "is not a release of k0s", typed)
+			continue
+		}
+		require.Contains(t, manifest, "version: "+want+"\n", notes)
+	}
+}
+
+func TestLend_FillsAKeyWithoutAValue(t *testing.T) {
+	manifest, notes := dryRun(t, twoHosts, "--ssh-secret=k", "--for=1h", "--like="+templateWith(t, "null", "machineTemplate:"))
+	require.Contains(t, manifest, "version: v1.34.1+k0s.0\n", notes)
+	require.Contains(t, manifest, "name: k\n")
+}

@@ -108,11 +108,23 @@ func (m Model) Set(fields map[string]any) error {
 		if value == nil || value == "" || value == int64(0) {
 			continue
 		}
+		m.removeNullParents(path)
 		if unstructured.SetNestedField(m.Object, value, inSpec(path)...) != nil {
 			return m.notAnObject(path)
 		}
 	}
 	return nil
+}
+
+// removeNullParents removes a key without a value on the way to a field, such as "machineTemplate:". The
+// API server also treats such a key as absent.
+func (m Model) removeNullParents(path string) {
+	fields := inSpec(path)
+	for end := 1; end < len(fields); end++ {
+		if value, _, _ := unstructured.NestedFieldNoCopy(m.Object, fields[:end]...); value == nil {
+			unstructured.RemoveNestedField(m.Object, fields[:end]...)
+		}
+	}
 }
 
 // NeedsZone reports whether the schedule has neither a time zone nor a reference that provides one.

@@ -2,8 +2,10 @@ package lend
 
 import (
 	"cmp"
+	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/version"
 )
 
 // Paths of the version of k0s below spec. k0smotron 2.3 deprecates the second, which wins if both are set.
@@ -15,13 +17,18 @@ const (
 // version returns the version of k0s that a host gets, or "".
 func (m Model) version() string { return cmp.Or(m.Field(bootstrapVersion), m.Field(machineVersion)) }
 
-// SetVersion sets the version of k0s, unless it is "", and removes the field that would override it.
-func (m Model) SetVersion(version string) error {
-	if version == "" {
+// SetVersion sets the version of k0s, unless it is "", and removes the field that would override it. It
+// refuses anything but a semantic version, because Cluster API's webhook would reject the Machine.
+func (m Model) SetVersion(text string) error {
+	if text == "" {
 		return nil
 	}
+	release := K0sVersion(text)
+	if _, err := version.ParseSemantic(release); err != nil {
+		return fmt.Errorf("%.40q is not a release of k0s; give --k0s-version with a full version, for example v1.37.4+k0s.0", text)
+	}
 	m.remove(bootstrapVersion)
-	return m.Set(map[string]any{machineVersion: K0sVersion(version)})
+	return m.Set(map[string]any{machineVersion: release})
 }
 
 // keepVersionOf undoes SetVersion in a copy of stored if both select the same k0s.
