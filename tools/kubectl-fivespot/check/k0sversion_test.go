@@ -94,7 +94,32 @@ func TestCorrectVersion_AsksForAnEditIfTheFormatOfAMirrorChanges(t *testing.T) {
 	} {
 		sm := &machine{}
 		sm.Spec.BootstrapSpec.Spec.Raw = []byte(`{"files":[{"content":"[plugins.'` + tt.plugin + `'.registry]"}]}`)
-		require.Contains(t, correctVersion(sm, tt.wanted), "kubectl "+tt.command+" sm NAME", tt)
-		require.Contains(t, correctVersion(sm, tt.wanted), tt.wanted, tt)
+		require.Contains(t, correctVersion(sm, tt.wanted, false), "kubectl "+tt.command+" sm NAME", tt)
+		require.Contains(t, correctVersion(sm, tt.wanted, false), tt.wanted, tt)
+		require.NotRegexp(t, "remove|null", correctVersion(sm, tt.wanted, true), tt)
+	}
+}
+
+// withVersions returns a machine with a deprecated and a current version, either of which may be "".
+func withVersions(deprecated, current string) *machine {
+	sm := &machine{}
+	sm.Spec.BootstrapSpec.Kind, sm.Spec.BootstrapSpec.Spec.Raw = "K0sWorkerConfig", []byte(`{"version":"`+deprecated+`"}`)
+	sm.Spec.MachineTemplate = &v1beta1.MachineTemplate{Version: current}
+	return sm
+}
+
+func TestK0sVersion_AdvisesAnOlderK0sOnlyIfThePresentOneDoesNotFit(t *testing.T) {
+	const cluster = "v1.36.3+k0s.2"
+	for name, tt := range map[string]struct{ deprecated, current, ofCluster, want string }{
+		"an older build":           {cluster, "v1.36.3", cluster, cluster},
+		"an older patch":           {cluster, "v1.36.1", cluster, cluster},
+		"the cluster's is unknown": {cluster, "v1.35.9", "", cluster},
+		"the cluster's is older":   {"v1.36.10+k0s.0", "v1.35.9", cluster, "v1.36.10+k0s.0"},
+		"an upgrade":               {cluster, "v1.36.10", cluster, "v1.36.10+k0s.0"},
+		"too new for the cluster":  {"v1.37.4", "v1.36.1", cluster, "v1.36.1+k0s.0"},
+	} {
+		found := k0sVersion(withVersions(tt.deprecated, tt.current), tt.ofCluster)
+		require.Len(t, found, 1, name)
+		require.Contains(t, found[0].Next, `{"machineTemplate":{"version":"`+tt.want+`"}`, name)
 	}
 }
