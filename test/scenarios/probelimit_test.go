@@ -152,3 +152,54 @@ func TestProbeLimit_AppliesToTheKillSwitchOfAHostThatIsOff(t *testing.T) {
 		d.w.Await("the Machine is deleted", time.Minute, d.machineDeleted)
 	})
 }
+
+func TestProbeLimit_IsNoAnswerOfAHostWithVolumes(t *testing.T) {
+	eachLent(t, specNoGrace, map[string]string{"schedule": specClosed, "kill switch": specKill}, func(t *testing.T, d hostFixture, spec string) {
+		d.runJobPod("writer", claimedDisk)
+		d.Sleep()
+		d.w.Pass(2 * time.Minute)
+		d.spec(spec)
+		d.touch()
+		d.touch()
+		require.True(t, d.holdsVolume())
+	})
+}
+
+func TestProbeLimit_IsNoSignOfACleanHost(t *testing.T) {
+	withLent(t, specNoGrace, func(t *testing.T, d hostFixture) {
+		d.spec(specClosed)
+		d.await("the Machine is deleted", d.machineDeleted)
+		d.PowerOff()
+		d.w.Await("the host is not clean", 5*time.Minute, func() bool { return d.Condition(v1beta1.ConditionHostNotClean).Reason != "" })
+		was := d.Condition(v1beta1.ConditionHostNotClean)
+		d.touch()
+		require.Equal(t, was, d.Condition(v1beta1.ConditionHostNotClean))
+	})
+}
+
+func TestProbeBackoff_OfAJoinDelaysNoDeparture(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.addRefusing(specNoGrace)
+		d.answer("patch RemoteMachine", webhookFails)
+		d.w.Pass(5 * time.Minute)
+		d.spec(specClosed)
+		d.w.Await("the Machine is deleted", time.Second, d.machineDeleted)
+	})
+}
+
+func TestProbeLimit_IsNoFailureForAMachineWithoutItsScheduledMachine(t *testing.T) {
+	withLent(t, "", func(t *testing.T, d hostFixture) {
+		d.forceDelete()
+		d.w.Pass(59 * time.Minute)
+		d.PowerOff()
+		d.w.Pass(3 * time.Minute)
+		for i := range 20 {
+			d.annotate(d.Machine(), "example.org/touched", fmt.Sprintf(`"%d"`, i))
+			d.w.Pass(time.Second)
+		}
+		require.False(t, d.machineDeleted())
+		require.Zero(t, d.w.Metric("fivespot_errors_total", "controller=alone"))
+		d.PowerOn()
+		d.w.Await("the Machine is deleted", 2*time.Minute, d.machineDeleted)
+	})
+}

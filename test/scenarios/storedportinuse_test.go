@@ -16,7 +16,7 @@ func (d hostFixture) setMetricsPort(port string) {
 	d.patch(d.w.Child, sim.KubeRouter(), `{"spec":{"template":{"spec":{"containers":[{"name":"kube-router","args":["--metrics-port=`+port+`"]}]}}}}`)
 }
 
-func TestStoredPodNetwork_MachineIsKeptUntilTheNetworkChanges(t *testing.T) {
+func TestStoredPodNetwork_MachineIsReplacedOnceAndThenWhenTheNetworkChanges(t *testing.T) {
 	withDesk(t, func(t *testing.T, d hostFixture) {
 		d.setMetricsPort("8080")
 		require.NoError(t, d.w.Child.Create(t.Context(), &corev1.ConfigMap{
@@ -27,15 +27,16 @@ func TestStoredPodNetwork_MachineIsKeptUntilTheNetworkChanges(t *testing.T) {
 		d.add("").w.Pass(3 * time.Minute)
 		d.w.StopController()
 		d.load("2.0.2/objects/port-in-use.yaml")
-		d.recordPresentScripts()
-		stored := d.Machine().GetUID()
+		network := d.checkedNetwork()
 
 		d.w.StartController(sim.Flags{})
-		d.w.Always("the Machine is kept", 10*time.Minute, func() bool { return !d.machineDeleted() })
+		d.await("there is a Machine with the present scripts", func() bool { return d.Joins() == 2 })
+		require.Equal(t, network, d.checkedNetwork())
+		d.w.Always("that Machine is kept", 10*time.Minute, func() bool { return d.Joins() == 2 && !d.machineDeleted() })
 		d.awaitCondition("HostUnfit=True/HostRefuses", "For port 8080")
 
 		d.setMetricsPort("0")
-		d.w.Await("there is a new Machine", 30*time.Minute, func() bool { return d.Machine() != nil && d.Machine().GetUID() != stored })
+		d.w.Await("there is a new Machine", 30*time.Minute, func() bool { return d.Joins() == 3 })
 		require.Equal(t, "bgp-port=179 pod-cidr=10.244.0.0/16", d.Machine().GetAnnotations()[v1beta1.PodNetworkAnnotation])
 	})
 }
