@@ -3,7 +3,6 @@ package scenarios
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -19,11 +18,6 @@ import (
 func (d hostFixture) refuse() {
 	d.Start(sim.Program)
 	d.add("").w.Pass(time.Minute)
-}
-
-// recordPresentScripts keeps the Machine of an earlier release from being replaced for its scripts.
-func (d hostFixture) recordPresentScripts() {
-	d.annotate(d.Machine(), v1beta1.HostScriptsAnnotation, strconv.Quote(hostscripts.Hash()))
 }
 
 func TestNewScripts_ReplaceARefusingMachineOnce(t *testing.T) {
