@@ -98,3 +98,10 @@ func TestFull_ClosesOnlyPodsIfServiceRangeIsUnknown(t *testing.T) {
 closed container`+localPod+`
 open container`+services))
 }
+
+func TestFull_LetsNameServerOfVPNAnswerPods(t *testing.T) {
+	t.Parallel()
+	h := newRouter(t, withServices(true))
+	h.write(t, "etc/resolv.conf", "nameserver 10.8.0.2\n")
+	require.Empty(t, h.inOffice(t, withForwarding+"at peer busybox httpd -p 53 -h /run/www; protect once; open pod 10.8.0.2:53"))
+}
