@@ -155,6 +155,24 @@ func TestSavedRules_AreLeftAlone(t *testing.T) {
 	}
 }
 
+func TestSavedRules_MustStayUnchangedForTwoSeconds(t *testing.T) {
+	t.Parallel()
+	h, saved, _ := newHostWithSavedRules(t, os.Getenv("PATH"))
+	h.program(t, "sleep", `echo "# written within $1 seconds" >>`+savedPath)
+	h.protect(t, "stopped")
+	require.Equal(t, saved+"# written within 2 seconds\n", h.read(t, savedPath))
+	require.Equal(t, "rules.v4", h.filesBesideSavedRules(t))
+}
+
+func TestSavedRules_SurviveAnAwkThatIgnoresAFullDisk(t *testing.T) {
+	t.Parallel()
+	h, saved, _ := newHostWithSavedRules(t, os.Getenv("PATH"))
+	awk := need(t, "awk") + ` "$@"`
+	h.program(t, "awk", "if [ -f /proc/$$/fd/1 ]; then "+awk+" | sed /^COMMIT/q; else "+awk+"; fi")
+	h.protect(t, "stopped")
+	require.Equal(t, saved, h.read(t, savedPath))
+}
+
 // shimEach puts a script before each call of the programs that the rewriting uses.
 func (h *host) shimEach(t *testing.T, script string) {
 	t.Helper()
