@@ -31,8 +31,7 @@ type ban struct {
 // in the scope, but not the state, which depends on it. A change of the ScheduledMachine, or of the
 // Cluster's spec or annotations, triggers a reconcile. For other facts, the observation has to requeue.
 func (s *scope) joinBan() ban {
-	cluster, replacement := s.sm.Spec.ClusterName, s.condition(v1beta1.ConditionReplacement)
-	entry := s.describeBadEntry()
+	cluster, entry := s.sm.Spec.ClusterName, s.describeBadEntry()
 	switch {
 	case s.cluster == nil: // Cluster API could not delete a Machine without it
 		return ban{message: "Cluster " + cluster + " does not exist; the Machine is created once the Cluster exists", keepsMachine: true}
@@ -50,11 +49,20 @@ func (s *scope) joinBan() ban {
 		return ban{fault: v1beta1.ReasonInvalidEntry, message: entry}
 	case s.unprotected != nil:
 		return s.protectionBan()
-	case s.machine == nil && replacement.reason == v1beta1.ReasonBackingOff:
+	case s.machine == nil:
+		return s.creationBan()
+	}
+	return ban{}
+}
+
+// creationBan has the rules of joinBan that only delay a new Machine.
+func (s *scope) creationBan() ban {
+	switch replacement := s.condition(v1beta1.ConditionReplacement); {
+	case replacement.reason == v1beta1.ReasonBackingOff:
 		return ban{message: replacement.message}
-	case s.machine == nil && s.reading.SettingsErr != nil:
+	case s.reading.SettingsErr != nil:
 		return ban{message: "Waiting to read which checks the host needs: " + s.reading.SettingsErr.Error(), unread: true}
-	case s.machine == nil && !s.childConfigRead: // the machine was not due during the observation, as at the end of a hold
+	case !s.childConfigRead: // the machine was not due during the observation, as at the end of a hold
 		return ban{message: "Waiting to read the child cluster's configuration", unread: true}
 	}
 	return ban{}
