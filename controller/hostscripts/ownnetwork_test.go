@@ -2,6 +2,7 @@ package hostscripts
 
 import (
 	"os"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -44,7 +45,8 @@ func TestOwnNetwork_LeavesNetworkOfHostAlone(t *testing.T) {
 	h.cleanUp(t, "ws-1")
 	require.Equal(t, "1\n0\n", h.read(t, forwarding)+h.read(t, reboot))
 	require.Contains(t, h.read(t, "calls"), "rmmod br_netfilter")
-	require.NotRegexp(t, `(?m)^(nft|ip|xtables|ss)`, h.read(t, "calls"))
+	calls := regexp.MustCompile(`(?m)^(nft|ip|xtables|ss).*`).FindAllString(h.read(t, "calls"), -1)
+	require.Equal(t, []string{"iptables --wait -S"}, calls, "it only looks for a Docker network that needs br_netfilter")
 }
 
 func TestOwnNetwork_IsNotAssumedWhereSystemdIgnoresIt(t *testing.T) {
