@@ -14,7 +14,7 @@ apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
 kind: K0sWorkerConfig
 metadata: {name: worker-1, namespace: team-a}
 spec:
-  # The default. Keep at least one field here, because server-side apply cannot remove the last one.
+  # The default. It keeps this spec from being empty, which server-side apply may reject.
   useSystemHostname: false
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
