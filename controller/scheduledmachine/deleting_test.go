@@ -40,7 +40,8 @@ func deleted(t *testing.T, later time.Duration) (*scope, *unstructured.Unstructu
 	s.machine.SetDeletionTimestamp(&at)
 	require.NoError(t, unstructured.SetNestedField(s.machine.Object, "ws-1", "spec", "bootstrap", "dataSecretName"))
 	s.sm.Spec.InfrastructureSpec = v1beta1.ObjectTemplate{
-		APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine", Spec: runtime.RawExtension{Raw: []byte(`{}`)},
+		APIVersion: "infrastructure.cluster.x-k8s.io/v1beta1", Kind: "RemoteMachine",
+		Spec: runtime.RawExtension{Raw: []byte(`{"user":"root"}`)},
 	}
 	infrastructure, err := capi.Infrastructure(s.sm)
 	require.NoError(t, err)
