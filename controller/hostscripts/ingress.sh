@@ -13,7 +13,7 @@ is_fresh_upload() {
   if [ ! -f "$first_upload" ] || [ ! -f "$1" ]; then
     return 1
   fi
-  [ -z "$(find "$first_upload" -newer "$1")" ] && [ "$(stat -Lc %Y "$1")" -le "$(date +%s)" ]
+  [ -z "$(find "$first_upload" -newer "$(resolved "$1")")" ] && [ "$(stat -Lc %Y "$1")" -le "$(date +%s)" ]
 }
 
 # has_proxy_key reports whether k0smotron has written server.key. With spec.ingress, each attempt writes all

@@ -141,6 +141,15 @@ func TestProxyKey_IsClosedAfterRefusal(t *testing.T) {
 	require.EqualValues(t, 0o600, mode)
 }
 
+func TestProxyKey_IsClosedBesideACertificateThatIsALink(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.run(t, "mkdir -p ."+proxyCerts+"; cd ."+proxyCerts+"; ln -s ../ca.pem ca.crt; touch -h -t 200001010000 ca.crt")
+	require.Zero(t, h.attempt(t))
+	mode, _ := h.stat(t, proxyCerts+"/server.key")
+	require.EqualValues(t, 0o600, mode)
+}
+
 func TestProxyKey_OfOwnerIsNotChanged(t *testing.T) {
 	t.Parallel()
 	// Each script runs after the upload of the token.
