@@ -79,9 +79,13 @@ check_owner() {
 }
 
 if [ "${2-}" = check-programs ]; then
-  exec 4>&1
-  errors=$(check_programs 2>&1 >&4)
+  # A read that blocks must not hold this script's stdout open, so the output is captured, too.
+  output=$(check_programs 2>&1)
   status=$?
+  errors=${output%%process-match: *}
+  if [ "$errors" != "$output" ]; then
+    printf '%s\n' "${output#"$errors"}"
+  fi
   if [ -n "$errors" ]; then
     say "The check for programs of killIfCommands printed: $errors" 2>/dev/null
   fi

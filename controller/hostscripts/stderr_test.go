@@ -56,3 +56,16 @@ func TestFailure_StderrIsEqualWhileItIsRepeated(t *testing.T) {
 	_, repeated := h.joinAs(t, join)
 	require.Equal(t, stderr, repeated)
 }
+
+// The timeout of BusyBox kills only its child, and a read of /proc can outlast even SIGKILL.
+func TestCheckOwner_ReturnsWhileAReadStillBlocks(t *testing.T) {
+	t.Parallel()
+	h := newWorkstation(t, os.Getenv("PATH"))
+	h.lend(t, Join{KillIfCommands: []string{"java"}})
+	h.run(t, "mkfifo blocked released")
+	h.program(t, "xargs", "echo >blocked; read -r _ <released")
+	h.program(t, "timeout", `shift 3; "$@" & read -r _ <blocked; kill -9 $!; exit 137`)
+	const guard = `reason=$(sh "$0/var/lib/5spot-host/join.sh" "$0" check-owner 2>/dev/null); status=$?; echo >"$0/released"; exit $status`
+	status, output := h.sh(t, "-c", `exec "$0" 60 sh -c "$1" "$2"`, need(t, "timeout"), guard, h.root)
+	require.Equal(t, StatusUnchecked, status, output)
+}
