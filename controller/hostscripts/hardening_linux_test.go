@@ -22,13 +22,24 @@ func (h host) writeLater(t *testing.T, path, content string) {
 
 func TestFull_KeepsPodsRoutedDespiteHardening(t *testing.T) {
 	t.Parallel()
-	h := newHostWithRealIptables(t, Join{HasOwner: true, Isolation: "Full"})
-	require.Equal(t, "0", h.inOffice(t, withForwarding+`forwarding 0; record_kernel; protect once; forwarding 1
+	const newBridge = `mkdir -p "$root/sys/class/net/virbr0/bridge"` + "\n"
+	for name, test := range map[string]struct{ before, after, forwardingAndRedirects string }{
+		"no new bridge":      {"", "", "0\n0"},
+		"an earlier bridge":  {newBridge, "", "0\n0"},
+		"a later bridge":     {"", newBridge, "1\n0"},
+		"one after a reboot": {newBridge, `rmdir "$root/sys/class/net/kube-bridge"; protect once` + "\n", "1\n0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newHostWithRealIptables(t, Join{HasOwner: true, Isolation: "Full"})
+			require.Equal(t, test.forwardingAndRedirects, h.inOffice(t, withForwarding+`forwarding 0; record_kernel; protect once; forwarding 1
 mkdir "$root/sys/class/net/kube-bridge"
-configure hardening.conf 'net.ipv4.ip_forward = 0'; echo 0 >/proc/sys/net/ipv4/ip_forward
+`+test.before+`configure a.conf 'net.ipv4.ip_forward = 0'; configure b.conf 'net.ipv4.conf.all.accept_redirects = 0'
+all=/proc/sys/net/ipv4/conf/all; echo 0 | tee $all/forwarding $all/accept_redirects >/dev/null
 closed pod 192.0.2.1:80
-protect once; vpn_is_closed`+podsWork+`
-library 'restore_network || true'; cat /proc/sys/net/ipv4/ip_forward`))
+protect once; vpn_is_closed`+podsWork+test.after+`library 'restore_network || true'; cat $all/forwarding $all/accept_redirects`))
+		})
+	}
 }
 
 func TestProtect_TurnsForwardingOnOnlyBehindItsRule(t *testing.T) {

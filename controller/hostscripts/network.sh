@@ -24,6 +24,14 @@ ROUTER_COMMENT='allow outbound node port traffic on node interface with which no
 BRIDGED_COMMENT='5spot: frames of a bridged uplink'
 PAIRS="$RETURN_COMMENT|$ROUTER_COMMENT"
 
+# The chains of the kubelet, kube-proxy, kube-router and Calico. Other names with KUBE- can be the owner's.
+KUBE_CHAINS='SERVICES|EXTERNAL-SERVICES|NODEPORTS|NODE-PORT|LOAD-BALANCER|FORWARD|POSTROUTING|MARK-MASQ|MARK-DROP'
+KUBE_CHAINS="$KUBE_CHAINS|FIREWALL|SOURCE-RANGES-FIREWALL|KUBELET-CANARY|IPTABLES-HINT"
+CLUSTER_CHAINS="^KUBE-($KUBE_CHAINS)\$|^KUBE-(PROXY|IPVS|SVC|SVL|SEP|EXT|FW|ROUTER|NWPLCY|POD-FW)-|^cali-"
+# The comments of kube-router's rules in the built-in chains.
+CLUSTER_COMMENTS="allow outbound traffic from pods|allow inbound traffic to pods|$ROUTER_COMMENT"
+CLUSTER_COMMENTS="$CLUSTER_COMMENTS|rule to explicitly ACCEPT traffic that comply to network policies"
+
 # has_own_network reports whether k0s has a network namespace, and so changes no network of the host.
 has_own_network() { [ "$(recorded network)" = own ]; }
 
@@ -94,33 +102,37 @@ undo_rules() {
     shared=1
   fi
   awk -v containers="$record/containers" -v shared="$shared" \
+    -v names="$CLUSTER_CHAINS" -v comments="--comment \"(cali:|($CLUSTER_COMMENTS)\")" \
     -v had_ports="$(grep -s CNI-HOSTPORT-DNAT "$record/nftables" | head -n 1)" '
     function clusters(chain) {
       if (chain in of_pod) return 1
-      if (chain ~ /^(KUBE-|cali-)/) return !shared
+      if (chain ~ names) return !shared
       return chain ~ /^CNI-HOSTPORT-/ && !had_ports && !others
+    }
+    function emit(line) {
+      if (!emitted++) print table
+      print line
     }
     function commit(  i) {
       for (i = 1; i <= rules; i++) {
         if (clusters(from[i])) continue
-        if (clusters(to[i]) || marked[i]) undo = undo "-D" substr(rule[i], 3) "\n"
+        if (clusters(to[i]) || marked[i]) emit("-D" substr(rule[i], 3))
       }
-      for (i = 1; i <= chains; i++) if (clusters(name[i])) undo = undo "-F " name[i] "\n"
-      for (i = 1; i <= chains; i++) if (clusters(name[i])) undo = undo "-X " name[i] "\n"
-      if (undo != "") printf "%s\n%sCOMMIT\n", table, undo
+      for (i = 1; i <= chains; i++) if (clusters(name[i])) emit("-F " name[i])
+      for (i = 1; i <= chains; i++) if (clusters(name[i])) emit("-X " name[i])
+      if (emitted) print "COMMIT"
     }
     BEGIN { while ((getline id <containers) > 0) known[id] }
     /^\*/ {
       table = $0
-      rules = chains = others = 0
-      undo = ""
+      rules = chains = others = emitted = 0
     }
     /^:/ { name[++chains] = substr($1, 2) }
     /^-A / {
       rule[++rules] = $0
       from[rules] = $2
       to[rules] = ($(NF - 1) ~ /^-[jg]$/) ? $NF : ""
-      marked[rules] = !shared && $0 ~ /--match-set (inet6:)?kube-router-|--comment "(cali:|allow (outbound traffic from pods|inbound traffic to pods|outbound node port traffic on)|rule to explicitly ACCEPT traffic that comply)/
+      marked[rules] = !shared && (/--match-set (inet6:)?kube-router-/ || $0 ~ comments)
       id = match($0, /id: \\"/) ? substr($0, RSTART + RLENGTH, 64) : ""
       if ((id in known) && $NF ~ /^CNI-/) of_pod[$NF] = 1
       else if ($2 == "CNI-HOSTPORT-DNAT") others = 1
@@ -280,7 +292,8 @@ replace_setting() {
 }
 
 # remove_links removes the cluster's network interfaces, and sets new_bridge if the owner has a new
-# bridge. The kernel removes the interfaces of pods together with their namespaces.
+# bridge for which he has not turned forwarding off. The kernel removes the interfaces of pods together
+# with their namespaces.
 remove_links() {
   new_bridge=false
   for link in "$root"/sys/class/net/*; do
@@ -290,7 +303,7 @@ remove_links() {
     case ${link##*/}:$(cat "$link/type" 2>/dev/null) in # 768 and 769 are IP-in-IP tunnels
       kube-bridge:* | kube-dummy-if:* | kube-ipvs0:* | *.calico:* | tun-???????????:76[89]) system ip link delete "${link##*/}" ;;
       *)
-        if [ -d "$link/bridge" ]; then
+        if [ -d "$link/bridge" ] && ! grep -qsxF "${link##*/}" "$record/cut-off"; then
           new_bridge=true
         fi
         ;;
@@ -318,6 +331,10 @@ remove_routes() {
 # restore_forwarding SETTING... also restores the settings of each interface that depend on these.
 restore_forwarding() {
   restore_settings "$@"
+  # The kernel turns accept_redirects on when forwarding goes off.
+  if configured_settings | grep -qx net/ipv4/conf/all/accept_redirects=0; then
+    replace_setting "$root/proc/sys/net/ipv4/conf/all/accept_redirects" 1 0
+  fi
   # The setting for all interfaces has overwritten that of each.
   grep -v /all/ "$record/forwarding" | while IFS= read -r file; do
     replace_setting "$file" 0 1

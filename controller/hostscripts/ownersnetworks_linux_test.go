@@ -92,6 +92,13 @@ func TestFull_LeavesClusterOpenOnAServer(t *testing.T) {
 	require.Empty(t, newRouter(t, withServices(false)).inOffice(t, withForwarding+"dual_stack; protect once; open peer"+localPod+services))
 }
 
+func TestFull_LeavesServicesToPodsOfASecondNetwork(t *testing.T) {
+	t.Parallel()
+	h := newRouter(t, withServices(true))
+	h.write(t, clustersNetworks+"05-pods.conflist", `{"plugins":[{"bridge":"docker0"}]}`)
+	require.Empty(t, h.inOffice(t, withForwarding+"dual_stack; protect once; open container"+services))
+}
+
 func TestFull_ClosesOnlyPodsIfServiceRangeIsUnknown(t *testing.T) {
 	t.Parallel()
 	require.Empty(t, newRouter(t, Join{HasOwner: true, Isolation: "Full"}).inOffice(t, withForwarding+`dual_stack; protect once

@@ -149,10 +149,15 @@ free_port() {
 }
 
 # keep_pods_routed turns forwarding on again after "sysctl --system" on a hardened host. It requires the
-# loaded rule of closed_without_nat, so that the host still routes nothing for others.
+# loaded rule of closed_without_nat. The list "cut-off" has the interfaces for which the owner has turned
+# forwarding off, until a boot.
 keep_pods_routed() {
-  if forwards_only_for_k0s ipv4 && [ -d "$root/sys/class/net/kube-bridge" ]; then
-    replace_setting "$root/proc/sys/net/ipv4/conf/all/forwarding" 0 1
+  forwarding=$root/proc/sys/net/ipv4/conf/all/forwarding
+  if [ ! -d "$root/sys/class/net/kube-bridge" ]; then
+    rm -f "$record/cut-off"
+  elif grep -qsx 0 "$forwarding" && forwards_only_for_k0s ipv4; then
+    ls "$root/sys/class/net" >"$record/cut-off"
+    echo 1 >"$forwarding"
   fi
 }
 

@@ -68,6 +68,18 @@ func TestSavedRules_KeepOnlyTheOwnersLines(t *testing.T) {
 	})
 }
 
+func TestSavedRules_LoseEachChainOfTheCluster(t *testing.T) {
+	t.Parallel()
+	// Those of the kubelet and kube-proxy 1.34, in the modes iptables and ipvs, and of kube-router 2.12.
+	const chains = `EXT-A EXTERNAL-SERVICES FIREWALL FORWARD FW-A IPTABLES-HINT IPVS-FILTER IPVS-OUT-FILTER KUBELET-CANARY
+LOAD-BALANCER MARK-MASQ NODE-PORT NODEPORTS POSTROUTING PROXY-CANARY PROXY-FIREWALL SEP-A SERVICES SOURCE-RANGES-FIREWALL
+SVC-A SVL-A NWPLCY-A NWPLCY-TAIL POD-FW-A ROUTER-FORWARD ROUTER-HAIRPIN ROUTER-INPUT ROUTER-OUTPUT ROUTER-SERVICES`
+	h, _, _ := newHostWithSavedRules(t, os.Getenv("PATH"))
+	h.writeLater(t, savedPath, "*filter\n:cali-INPUT -\n:KUBE-"+strings.Join(strings.Fields(chains), " -\n:KUBE-")+" -\nCOMMIT\n")
+	h.protect(t, "stopped")
+	require.Equal(t, "*filter\nCOMMIT\n", h.read(t, savedPath))
+}
+
 func TestSavedRules_LoadAfterABoot(t *testing.T) {
 	t.Parallel()
 	h := newHostWithNetfilter(t, os.Getenv("PATH"), ":")
