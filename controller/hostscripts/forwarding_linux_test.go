@@ -212,7 +212,7 @@ await office sh -c 'nft list table ip outer | grep "packets 1"'`},
 			h := newHostWithRealIptables(t, Join{HasOwner: true, Isolation: "Full"}, test.forwarding...)
 			require.Empty(t, h.inOffice(t, withForwarding+test.steps+`
 closed container [2001:db8::1]:80
-nft 'table ip6 docker { chain leaving { type nat hook postrouting priority 100; iifname docker0 masquerade; }; }'
+masquerade_ipv6
 open host 10.8.0.2:80
 open container 10.8.0.2:80`+office+`
 open vm 192.0.2.1:80`+clusterWorks))

@@ -89,7 +89,7 @@ func TestFull_ForwardsForTheLANOnlyAsBeforeTheJoin(t *testing.T) {
 			t.Parallel()
 			h := newHostWithRealFirewall(t, Join{Isolation: "Full", KubeletPort: "10250"}, test.forwarding...)
 			h.write(t, clustersNetworks+"10-pods.conflist", `{"name":"`+test.network+`"}`)
-			require.Empty(t, h.inOffice(t, withNetworks+`set -f; start_cluster host 192.0.2.20; start_container
+			require.Empty(t, h.inOffice(t, withNetworks+`set -f; start_cluster host 192.0.2.20; start_container; masquerade_ipv6
 open office `+ipv4+ipv6+`
 protect once
 closed office `+test.closed+`

@@ -105,6 +105,11 @@ RULES
     ip route add 172.17.0.0/24 via 192.0.2.20'
 }
 
+# masquerade_ipv6 gives the container NAT for IPv6 too, as Docker does by default.
+masquerade_ipv6() {
+  nft 'table ip6 docker { chain leaving { type nat hook postrouting priority 100; iifname docker0 masquerade; }; }'
+}
+
 # plug_card NAME INTERFACE NETWORK connects a LAN with one computer, NETWORK.2, whose router is the host.
 plug_card() {
   touch "/run/$1"
