@@ -11,8 +11,8 @@ const (
 	// known network plugin.
 	NetworkAddOnAnnotation = "5spot.finos.org/network-add-on"
 	// FirewallSavedAnnotation with the value "never" on a ScheduledMachine states that the firewall rules
-	// of its host are not saved during a loan. The host then joins even if its iptables would list them
-	// without their ports. Any other value has no effect.
+	// of its host are not saved during a loan. The host then joins even if its iptables could not list them
+	// correctly. Any other value has no effect.
 	FirewallSavedAnnotation = "5spot.finos.org/firewall-saved"
 	// SkippedChecksAnnotation is on the Machine and its bootstrap object; it lists the checks that the
 	// host skips before it joins, because they do not apply. The controller sets it.

@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 # The functions of join.sh that examine the firewall of the owner. They do not change it.
 #
-# kube-router replaces the table "filter" with the output of iptables-save, which silently leaves out
-# parts of rules that nft has written, such as sets. So the join does the same to a copy of the table
-# in a scratch network namespace, and compares how nft lists the two.
+# kube-router uses iptables on the table "filter", and iptables cannot express some rules that nft has
+# written, such as those with sets. Such a rule can make any version of kube-router exit at its start.
+# Versions before 2.12.1 also rewrite the table, and silently drop parts of rules. So the join saves and
+# restores a copy of the table in a scratch network namespace, and compares how nft lists the two.
 
 # without_spelling removes from a listing of nft what iptables changes without an effect on packets:
 # comments, counters, and synonyms, which also differ between its versions. It moves the protocol to
@@ -184,28 +185,30 @@ survives_restore() {
   [ "$(printf '%s\n' "$saved" | restored_copy "$1" | comparable)" = "$before" ]
 } 2>/dev/null </dev/null
 
-# would_hide_ports FAMILY reports whether the table has ports, TCP flags or marks that the host's
-# iptables omits once kube-router has stored them in a newer form. Saving the rules would lose them.
+# would_hide_ports FAMILY reports whether the table has ports, TCP flags or marks that a save with the
+# host's iptables would lose during a loan. That iptables lists no rule of the table once kube-router
+# has added the NFLOG rule of a pod. Before 2.12.1, kube-router also stores the owner's matches in a
+# newer form, which that iptables omits.
 would_hide_ports() {
   system iptables --version | grep -q ' v1\.8\.[0-7] (nf_tables)' || return 1
   system "${1}tables-save" -t filter | grep -qE ' -m (tcp|udp|mark) (! )?--'
 } 2>/dev/null </dev/null
 
-# check_firewall refuses if kube-router could change what the firewall does.
+# check_firewall refuses if kube-router could fail on the firewall, change it, or spoil a save of it.
 check_firewall() {
   otherwise="or set spec.hostNetworking to Dedicated (docs/start/workstation.md#nftables-rules)"
   for family in ip ip6; do
     if skips "$family-filter"; then
       continue
     elif [ -n "$(values owner)" ] && ! skips saved-rules && would_hide_ports $family; then
-      refuse "$FIREWALL_UNLISTED" "during a loan, its ${family}tables would list the firewall rules without their ports, and saving them would open all ports; if they are never saved, annotate the ScheduledMachine with 5spot.finos.org/firewall-saved=never; otherwise upgrade iptables to 1.8.8 or later, $otherwise"
+      refuse "$FIREWALL_UNLISTED" "during a loan with any version of kube-router, its ${family}tables could not list the firewall rules correctly, and saving them would lose rules or open all ports; if they are never saved, annotate the ScheduledMachine with 5spot.finos.org/firewall-saved=never; otherwise upgrade iptables to 1.8.8 or later, $otherwise"
     elif survives_restore $family; then
       continue
     elif [ -n "$obstacle" ]; then
-      refuse "$FIREWALL_UNTESTED" "it cannot test whether kube-router would change the nftables table \"$family filter\", because $obstacle, $otherwise"
+      refuse "$FIREWALL_UNTESTED" "it cannot test whether kube-router can work with the nftables table \"$family filter\", because $obstacle, $otherwise"
     elif has_old_iptables; then
       otherwise="upgrade iptables if a newer version has written them, $otherwise"
     fi
-    refuse "$FIREWALL_AT_RISK" "kube-router would change its firewall, because $iptables cannot save and restore the nftables table \"$family filter\"; move the affected rules to another table if nft has written them, $otherwise"
+    refuse "$FIREWALL_AT_RISK" "kube-router, whatever its version, could fail to start or damage the firewall, because $iptables cannot save and restore the nftables table \"$family filter\"; move the affected rules to another table if nft has written them, $otherwise"
   done
 }

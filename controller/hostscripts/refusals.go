@@ -29,12 +29,12 @@ const (
 
 // Checks of JoinCommand that do not apply to every cluster or host.
 const (
-	// CheckIPv4Filter tests whether kube-router would change the nftables table "ip filter".
+	// CheckIPv4Filter tests whether kube-router can work with the nftables table "ip filter".
 	CheckIPv4Filter = "ip-filter"
 	// CheckIPv6Filter does the same for "ip6 filter".
 	CheckIPv6Filter = "ip6-filter"
-	// CheckSavedRules tests whether the owner would lose the ports of firewall rules by saving them
-	// during a loan.
+	// CheckSavedRules tests whether the owner would lose firewall rules, or their ports, by saving
+	// them during a loan.
 	CheckSavedRules = "saved-rules"
 	// CheckDisk compares the free disk space with the kubelet's default thresholds.
 	CheckDisk = "disk"

@@ -55,15 +55,15 @@ func refusals() map[JoinRefusalReason]refusal {
 func networkRefusals() map[JoinRefusalReason]refusal {
 	return map[JoinRefusalReason]refusal{
 		FirewallAtRisk: {hostscripts.StatusFirewallAtRisk, "Either ufw or firewalld would block connections to the host's pods, " +
-			"or kube-router would change nftables rules that iptables cannot save and restore. " +
+			"or the host has nftables rules that iptables cannot save and restore, which no version of kube-router handles safely. " +
 			"For ufw, delete any rule that denies port 179, and run `sudo ufw allow 179,10250/tcp` on the host. " +
 			"For firewalld, see docs/start/workstation.md#firewalld-and-ufw. " +
 			"Move nftables rules to another table. In each case, you can set spec.hostNetworking to Dedicated instead" + seeJournal},
-		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router would change its firewall, " +
+		FirewallUntested: {hostscripts.StatusFirewallUntested, "The host cannot test whether kube-router can work with its firewall, " +
 			"because a program is missing, fails or is too old (iptables before 1.8.9). " +
 			"Install, repair or upgrade the program that the journal names, or set spec.hostNetworking to Dedicated" + seeJournal},
-		FirewallUnlisted: {hostscripts.StatusFirewallUnlisted, "During a loan, the host's iptables would list the owner's rules without their ports, " +
-			"and saving them would open all ports. Upgrade iptables on the host, or set spec.hostNetworking to Dedicated. " +
+		FirewallUnlisted: {hostscripts.StatusFirewallUnlisted, "During a loan with any version of kube-router, the host's iptables could not list the owner's rules correctly, " +
+			"and saving them would lose rules or open all ports. Upgrade iptables on the host, or set spec.hostNetworking to Dedicated. " +
 			"If the rules are never saved, annotate the ScheduledMachine with " + v1beta1.FirewallSavedAnnotation + "=never instead" + seeJournal},
 		PortInUse: {hostscripts.StatusPortInUse, "A program on the host uses the kubelet's port, or a port of kube-router. " +
 			"For the kubelet, set --port in --kubelet-extra-args in spec.bootstrapSpec. For port 8080, " +

@@ -36,6 +36,11 @@ func TestFailedPast_FollowsTheOrderOfTheChecks(t *testing.T) {
 	}
 }
 
+func TestMessage_SaysThatNoKubeRouterLiftsAFirewallRefusal(t *testing.T) {
+	require.Contains(t, FirewallAtRisk.Message(), "no version of kube-router")
+	require.Contains(t, FirewallUnlisted.Message(), "any version of kube-router")
+}
+
 func TestMessage_NamesEachCauseOfASharedStatus(t *testing.T) {
 	for reason, remedies := range map[JoinRefusalReason][]string{
 		FirewallAtRisk:   {"sudo ufw allow 179,10250/tcp", "docs/start/workstation.md#firewalld-and-ufw", "another table"},
