@@ -26,11 +26,15 @@ func newHostBeforeLoan(t *testing.T, fixture string) *host {
 	h.write(t, "etc/pip.conf", "of the owner\n")
 	h.write(t, "proc/sys/kernel/panic", "0\n")
 	h.write(t, "proc/sys/net/ipv4/conf/all/forwarding", "0\n")
-	if release, _, _ := strings.Cut(fixture, "/"); slices.Contains([]string{"2.0.2", "2.0.3", "2.0.4"}, release) {
+	release, _, _ := strings.Cut(fixture, "/")
+	if slices.Contains([]string{"2.0.2", "2.0.3", "2.0.4", "2.0.5"}, release) {
 		h.touch(t, "root/.profile")
 		h.write(t, "etc/resolv.conf", "nameserver 192.0.2.53\n")
 		require.NoError(t, os.Mkdir(filepath.Join(h.root, "var/lib/k0s"), 0o711))
 		h.logged(t, "btrfs", `case $2 in show) [ -d "$3" ] ;; create) mkdir "$3" ;; esac`)
+	}
+	if release == "2.0.5" {
+		h.touch(t, "sys/class/net/docker0/bridge/stp_state")
 	}
 	return h
 }
@@ -131,7 +135,7 @@ func TestStoredHost_PendingRestoreIsCompleted(t *testing.T) {
 func TestStoredHost_WaitsForTheDiskOfAFile(t *testing.T) {
 	t.Parallel()
 	const login, disks, unrestored = "etc/registry/auth.json", "var/lib/5spot-host/disks", "var/lib/5spot-host/unrestored"
-	stored.Each(t, "2.0.[1-4]/host.yaml", func(t *testing.T, fixture string) {
+	stored.Each(t, "2.0.[1-5]/host.yaml", func(t *testing.T, fixture string) {
 		h := newHostBeforeLoan(t, fixture)
 		before := h.tree(t)
 		h.restoreStored(t, fixture)
@@ -151,7 +155,7 @@ func TestStoredHost_WaitsForTheDiskOfAFile(t *testing.T) {
 
 func TestStoredHost_GetsTheOwnersSubvolumeBack(t *testing.T) {
 	t.Parallel()
-	stored.Each(t, "2.0.[2-4]/host.yaml", func(t *testing.T, fixture string) {
+	stored.Each(t, "2.0.[2-5]/host.yaml", func(t *testing.T, fixture string) {
 		h := newHostBeforeLoan(t, fixture)
 		h.restoreStored(t, fixture)
 		h.cleanUp(t, storedCluster+"/ws-1")

@@ -9,13 +9,17 @@ import (
 	"5spot.finos.org/node-reclaim/test/framework/source"
 )
 
-// release203 is the last release whose samples have the version of k0s in the K0sWorkerConfig.
-const release203 = "248823d6"
+const (
+	// release203 is the last release whose samples have the version of k0s in the K0sWorkerConfig.
+	release203 = "248823d6"
+	// release204 is the first release whose samples have it in machineTemplate.
+	release204 = "dd415a39"
+)
 
 // Flux uses server-side apply, which turns an object into null when it removes its last field.
 func TestSamples_ReplaceEarlierOnesWithServerSideApply(t *testing.T) {
 	current := source.Current(t)
-	for _, release := range []string{release203, source.PreviousRelease} {
+	for _, release := range []string{release203, release204, source.PreviousRelease} {
 		t.Run(release, func(t *testing.T) {
 			earlier := source.Checkout(t, release)
 			server := controlplane.ForTest(t, controlplane.Options{CAPI: true, CRDs: []string{

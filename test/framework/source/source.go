@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// PreviousRelease is the commit from which the upgrade is tested: 2.0.4.
-const PreviousRelease = "dd415a39"
+// PreviousRelease is the commit from which the upgrade is tested: 2.0.5.
+const PreviousRelease = "7ba82c95"
 
 // Tree is a directory with the sources of one version.
 type Tree string
