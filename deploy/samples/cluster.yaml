@@ -46,7 +46,8 @@ metadata: {name: team-a-child, namespace: team-a}
 spec:
   controlPlaneRef: {apiGroup: controlplane.cluster.x-k8s.io, kind: K0smotronControlPlane, name: team-a-child}
   infrastructureRef: {apiGroup: infrastructure.cluster.x-k8s.io, kind: RemoteCluster, name: team-a-child}
-  # These ranges must not overlap the network of the workstations.
+  # These ranges must not overlap the networks of the workstations. kind, minikube and flannel also
+  # use 10.244.0.0/16. Choose the ranges before you create the cluster, and never change them later.
   clusterNetwork:
     pods: {cidrBlocks: [10.244.0.0/16]}
     services: {cidrBlocks: [10.96.0.0/12]}
