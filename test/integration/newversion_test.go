@@ -30,6 +30,17 @@ func TestManual_NewVersionsApplyToTheNextMachine(t *testing.T) {
 	}
 	before := uids()
 
+	for range 2 {
+		sh(t, documented(t, "guides/k0s.md", "Move the k0s version to machineTemplate"))
+	}
+	for _, sm := range machines {
+		moved := read(t, shared, sm).Spec
+		require.JSONEq(t, `{"args":["--debug"]}`, string(moved.BootstrapSpec.Spec.Raw))
+		require.Equal(t, "v1.30.1+k0s.0", moved.MachineTemplate.Version)
+		patchSpec(t, shared, sm, `{"bootstrapSpec":{"spec":{"version":"v1.30.1+k0s.0"}}}`)
+	}
+	other = read(t, shared, other)
+
 	upgrade := documented(t, "guides/k0s.md", "Upgrade the child cluster's k0s")
 	sh(t, strings.ReplaceAll(upgrade, "v1.37.4", "v1.31.1")+documented(t, "guides/k0s.md", "Move a machine to k0smotron's v1beta2"))
 	require.Equal(t, "v1.31.1-k0s.0", sh(t, "kubectl -n team-a get k0smotroncontrolplane team-a-child -o jsonpath={.spec.version}"))
