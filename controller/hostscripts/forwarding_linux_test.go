@@ -170,8 +170,9 @@ protect once; kube_router br0
 func TestForwarding_RestoresPairBeforeKubeRouterRestarts(t *testing.T) {
 	t.Parallel()
 	h := newWorkstation(t, os.Getenv("PATH"))
-	h.lend(t, Join{HasOwner: true})
+	h.lend(t, Join{HasOwner: true, Idle: true})
 	h.touch(t, "var/lib/5spot-host/masquerading")
+	router := h.startProcess(t, routerCgroup, "kube-router")
 	h.program(t, "iptables", "")
 	h.program(t, "iptables-restore", "cat")
 	h.program(t, "ip", `echo "default via 192.0.2.1 dev eth0 metric 1"`)

@@ -13,6 +13,7 @@ here=${0%/*} root=${2-}
 . "$here/resolver.sh"
 . "$here/nftables.sh"
 . "$here/forwarding.sh"
+. "$here/reload.sh"
 machine=$(recorded machine) isolation=$(recorded isolation) mounts=$(recorded mounts) api=$(recorded api)
 networks=$record/private/etc/cni/net.d
 read_unit
@@ -118,26 +119,6 @@ prevent_reboot() {
   done
 }
 
-# keep_masquerading restarts kube-router when a reload of the firewall has deleted the rule by which
-# pods reach the LAN. kube-router adds that rule only at its start.
-keep_masquerading() {
-  nat=$(bundled iptables --wait -t nat -S POSTROUTING 2>/dev/null) || return
-  if printf '%s\n' "$nat" | grep -q kube-router-pod-subnets; then
-    touch "$record/masquerading"
-  elif rm "$record/masquerading" 2>/dev/null && read_unit; then
-    echo "Restarting kube-router, because its firewall rules are gone"
-    each_pod_cgroup end_kube_router
-  fi
-}
-
-end_kube_router() {
-  find "$1" -name cgroup.procs -exec cat {} + | while read -r pid; do
-    if grep -qsx kube-router "$root/proc/$pid/comm"; then
-      kill -9 "$pid"
-    fi
-  done
-} 2>/dev/null
-
 # free_port closes the socket on which kube-router serves metrics. It works without it. Go listens
 # with Multipath TCP if that is enabled, and the kernel refuses to close such a socket.
 free_port() {
@@ -180,7 +161,7 @@ protect() {
   if [ -n "$(recorded owner)" ]; then
     keep_forwarding # before kube-router restarts, and would put its rule first
   fi
-  keep_masquerading
+  keep_cluster_rules
   if [ "$isolation" = Full ]; then
     report_networks
     free_port

@@ -2,10 +2,8 @@ package hostscripts
 
 import (
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -141,34 +139,6 @@ func TestProtect_KeepsSysctlOfUsersCommands(t *testing.T) {
 	require.Equal(t, "10\n0\n", h.read(t, delay)+h.read(t, oops))
 	h.cleanUp(t, "ws-1")
 	require.Equal(t, "0\n", h.read(t, delay))
-}
-
-func TestProtect_RestartsKubeRouterAfterFirewallReload(t *testing.T) {
-	t.Parallel()
-	h := newWorkstation(t, os.Getenv("PATH"))
-	h.program(t, "iptables", "cat nat")
-	h.lend(t, Join{Idle: true})
-	start := func(cgroup, comm string) *exec.Cmd {
-		process := exec.CommandContext(t.Context(), "sleep", "3600")
-		require.NoError(t, process.Start())
-		pid := strconv.Itoa(process.Process.Pid)
-		h.write(t, "proc/"+pid+"/comm", comm+"\n")
-		h.write(t, "sys/fs/cgroup/"+cgroup+"/cgroup.procs", pid+"\n")
-		return process
-	}
-	router := start("kubepods.slice/kubepods/pod1", "kube-router")
-	others := []*exec.Cmd{start("kubepods.slice/kubepods/pod2", "job"), start("docker/kubepods/pod1", "kube-router")}
-	h.touch(t, "nat")
-	require.NotContains(t, h.protectFor(t, 1), "Restarting", "it has not added its rule yet")
-	h.write(t, "nat", "-A POSTROUTING -m set --match-set kube-router-pod-subnets src -j MASQUERADE\n")
-	require.NotContains(t, h.protectFor(t, 1), "Restarting")
-	h.touch(t, "nat")
-	require.Equal(t, 1, strings.Count(h.protectFor(t, 2), "Restarting kube-router"))
-	require.EqualError(t, router.Wait(), "signal: killed")
-	for _, other := range others {
-		require.NoError(t, other.Process.Signal(syscall.SIGTERM))
-		require.EqualError(t, other.Wait(), "signal: terminated")
-	}
 }
 
 func TestProtect_LetsK0sStartOnlyWithProtectionAndWithoutOldCgroups(t *testing.T) {
