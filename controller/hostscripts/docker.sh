@@ -28,10 +28,10 @@ set_docker_policy() {
     return 0
   fi
   system "$1" --wait -P FORWARD DROP || return
-  system logger -t 5spot-guard "The FORWARD policy of $1 is now DROP, as Docker would have set it without the loan. If that cuts off a VM, run: sudo $1 -P FORWARD ACCEPT"
+  system logger -t 5spot-guard "The FORWARD policy of $1 is DROP until the next boot, because a Docker that starts after k0s omits that. If that cuts off a VM, run: sudo $1 -P FORWARD ACCEPT"
 }
 
-# drop_for_docker FAMILY PROGRAM sets that policy for a Docker that has first started during the loan.
+# drop_for_docker FAMILY PROGRAM sets that policy if Docker has first needed forwarding during the loan.
 drop_for_docker() {
   if was_off "net/$1/conf/all/forwarding" && system "$2" --wait -S DOCKER >/dev/null 2>&1; then
     set_docker_policy "$2"
@@ -84,12 +84,14 @@ has_new_ipv6_bridge() {
   return 1
 } 2>/dev/null
 
-# restore_for_docker leaves forwarding as Docker would have set it without the loan. From version 28,
-# Docker turns on IPv6 forwarding, and sets its policy, only for an IPv6 network. Earlier versions set
-# that policy themselves, even if forwarding is on.
+# restore_for_new_bridges leaves forwarding as Docker, Podman or libvirt would have set it without the loan.
+# They turn it on for IPv6 only for an IPv6 network. From version 28, Docker then also sets its policy.
+# Earlier versions set that policy themselves, even if forwarding is on.
 # shellcheck disable=SC2086 # a list of settings
-restore_for_docker() {
-  drop_for_docker ipv4 iptables
+restore_for_new_bridges() {
+  if has_new_docker_bridge; then
+    drop_for_docker ipv4 iptables
+  fi
   if docker_has_ipv6_network; then
     drop_for_docker ipv6 ip6tables
   elif ! has_new_ipv6_bridge; then

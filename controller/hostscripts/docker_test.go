@@ -65,20 +65,27 @@ func TestCleanUp_SetsIPv6PolicyOnlyIfDockerHasIPv6Network(t *testing.T) {
 		global     = "fd000000000000000000000000000001 03 40 00 80  "
 	)
 	for name, test := range map[string]struct {
-		rules, address, settings string
-		drops, forwards          bool
+		rules, address, settings   string
+		ranBefore, drops, forwards bool
 	}{
-		"an IPv6 network":       {rules: chains + network, address: global + "docker0", drops: true, forwards: true},
-		"only ip6tables":        {rules: chains + network, address: global + "docker0", settings: `{"iptables": false}`, drops: true, forwards: true},
-		"no ip6tables":          {address: global + "docker0", forwards: true},
-		"no IPv6 network":       {rules: chains, address: linkLocal + global + "eth0"},
-		"IPv6 only for the VMs": {rules: chains, address: global + "virbr0", forwards: true},
+		"an IPv6 network":         {rules: chains + network, address: global + "docker0", drops: true, forwards: true},
+		"only ip6tables":          {rules: chains + network, address: global + "docker0", settings: `{"iptables": false}`, drops: true, forwards: true},
+		"no ip6tables":            {address: global + "docker0", forwards: true},
+		"no IPv6 network":         {rules: chains, address: linkLocal + global + "eth0"},
+		"a further network":       {ranBefore: true, rules: chains, address: linkLocal},
+		"a further one with IPv6": {ranBefore: true, rules: chains + network, address: global + "virbr0", drops: true, forwards: true},
+		"a bridge of Podman":      {ranBefore: true},
+		"one with IPv6":           {ranBefore: true, address: global + "virbr0", forwards: true},
+		"IPv6 only for the VMs":   {rules: chains, address: global + "virbr0", forwards: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			h := newWorkstation(t, os.Getenv("PATH"))
 			h.write(t, ipv4, "0\n")
 			h.write(t, ipv6, "0\n")
+			if test.ranBefore {
+				h.touch(t, dockerBridge)
+			}
 			h.lend(t, Join{})
 			h.write(t, ipv4, "1\n")
 			h.write(t, ipv6, "1\n")

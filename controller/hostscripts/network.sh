@@ -163,7 +163,7 @@ restore_bridge_filter() {
   fi
 }
 
-# restore_network leaves forwarding on if the owner has a new bridge: Docker, Podman or libvirt, if
+# restore_network leaves IPv4 forwarding on if the owner has a new bridge: Docker, Podman or libvirt, if
 # started after the join, relies on it.
 # shellcheck disable=SC2086 # lists of settings
 restore_network() {
@@ -180,9 +180,9 @@ restore_network() {
   remove_routes
   remove_links
   restore_bridge_filter $BRIDGE_SETTINGS
-  if ! $new_bridge; then
+  if $new_bridge; then
+    restore_for_new_bridges
+  else
     restore_forwarding $ROUTER_SETTINGS
-  elif has_new_docker_bridge; then
-    restore_for_docker
   fi
 }
