@@ -61,9 +61,20 @@ keep_docker_policies() {
 }
 
 # has_icc_rule reports whether the output of iptables -S in its input has the rule of a network with
-# icc=false. That is "-A FORWARD -i BRIDGE -o BRIDGE -j DROP", and from Docker 28 in DOCKER-FORWARD.
+# icc=false. That is "-A FORWARD -i BRIDGE -o BRIDGE -j DROP", and from Docker 28 in DOCKER-FORWARD. On
+# an interface that is no bridge, the same rule separates the peers of a VPN or a hotspot.
 has_icc_rule() {
-  awk '/^-A (DOCKER-)?FORWARD -i [^ ]+ -o [^ ]+ -j DROP$/ && $4 == $6 { found = 1 } END { exit !found }'
+  awk '/^-A (DOCKER-)?FORWARD -i [^ ]+ -o [^ ]+ -j DROP$/ && $4 == $6 { print $4 }' | has_bridge
+}
+
+# has_bridge reports whether one of the interfaces in its input is a bridge.
+has_bridge() {
+  while read -r link; do
+    if [ -d "$root/sys/class/net/$link/bridge" ]; then
+      return 0
+    fi
+  done
+  return 1
 }
 
 # docker_has_ipv6_network reports whether Docker has an IPv6 rule for an interface. Its chains exist

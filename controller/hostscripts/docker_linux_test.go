@@ -25,6 +25,7 @@ func TestProtect_KeepsDockersPolicyAcrossAReboot(t *testing.T) {
 		"the policy ACCEPT": {docker + "both -P FORWARD ACCEPT" + reboot + routes, 0},
 		"without Docker":    {"both -P FORWARD DROP" + reboot + routes, 0},
 		"without a reboot":  {docker + "record_kernel; both -P FORWARD ACCEPT; protect once; " + routes, 0},
+		"a dedicated IP":    {docker + `echo network own >>"$record/data"` + reboot + routes, 0},
 		"turned off since": {docker + `mkdir "$root/etc/docker"; echo '{"ip-forward-no-drop": true}' >"$root/etc/docker/daemon.json"` +
 			reboot + routes, 0},
 	} {
@@ -42,6 +43,7 @@ func TestProtect_KeepsICCClosedIfDockerStartsDuringLoan(t *testing.T) {
 	t.Parallel()
 	h := newHostWithRealIptables(t, Join{HasOwner: true, Isolation: "Files"})
 	require.Empty(t, h.inOffice(t, withForwarding+`attach second host docker0 172.17.0.3 172.17.0.1
+mkdir -p "$root/sys/class/net/docker0/bridge"
 at second ip address add 2001:db8:1::3/64 dev eth0 nodad
 bridge host br1 192.168.50.1/24; attach vm1 host br1 192.168.50.2 192.168.50.1; attach vm2 host br1 192.168.50.3 192.168.50.1
 protect once; kube_router br0
@@ -65,11 +67,13 @@ func TestCleanUp_KeepsBridgeFilterOnlyForICCRule(t *testing.T) {
 		"-A FORWARD -i docker0 -o docker0 -j ACCEPT":               false,
 		"-A DOCKER ! -i docker0 -o docker0 -j DROP":                false,
 		"-A FORWARD -i docker0 -o wg0 -j DROP":                     false,
+		"-A FORWARD -i wg0 -o wg0 -j DROP":                         false,
 		"-A ufw-user-forward -i eth0 -o eth0 -j DROP":              false,
 	} {
 		for _, network := range []string{"shared", "own"} {
 			h := newWorkstation(t, os.Getenv("PATH"))
 			h.write(t, filter, "0\n")
+			h.run(t, "cd sys/class/net; mkdir -p br-0123456789ab/bridge backend/bridge docker0/bridge wg0")
 			h.lend(t, Join{})
 			h.run(t, "echo network "+network+" >>var/lib/5spot-host/data")
 			h.write(t, filter, "1\n")
