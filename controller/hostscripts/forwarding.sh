@@ -63,8 +63,8 @@ keep_bridged_uplink() {
 # k0s, if k0s has chosen the other back end. No rule of kube-router is there.
 leave_other_back_end() {
   case $(readlink "$data_dir/bin/iptables") in
-    xtables-nft-multi) remove_from_back_end "$PAIRS|$BRIDGED_COMMENT" xtables-legacy-multi ;;
-    xtables-legacy-multi) remove_from_back_end "$PAIRS|$BRIDGED_COMMENT" xtables-nft-multi ;;
+    xtables-nft-multi) remove_from_back_end "$FORWARD_RULES" xtables-legacy-multi ;;
+    xtables-legacy-multi) remove_from_back_end "$FORWARD_RULES" xtables-nft-multi ;;
   esac
 }
 

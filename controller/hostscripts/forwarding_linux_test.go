@@ -2,6 +2,7 @@ package hostscripts
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -163,6 +164,33 @@ chmod +x "$root/usr/local/bin/sleep"; echo 'exit 0' >"$root/usr/local/bin/ip"; p
 iptables -A FORWARD -o br0 -m comment --comment 5spot -j RETURN # the owner's
 protect once; kube_router br0
 `+steps+"\nown_rules"))
+		})
+	}
+}
+
+// Puppet's firewall module takes such a comment for the title of a rule that it manages.
+func TestForwarding_NoCommentBeginsWithADigit(t *testing.T) {
+	t.Parallel()
+	h := newHostWithRealIptables(t, Join{HasOwner: true, Isolation: "Files"})
+	rules := h.inOffice(t, withForwarding+"protect once; iptables -S FORWARD")
+	require.Equal(t, 3, strings.Count(rules, "5spot"), rules)
+	require.NotRegexp(t, `--comment "?[0-9]`, rules)
+}
+
+func TestForwarding_RemovesRulesFromAFileOfAnEarlierRelease(t *testing.T) {
+	t.Parallel()
+	const boot = `both -A FORWARD -o br0 -m physdev --physdev-is-bridged -m comment --comment '5spot: frames of a bridged uplink' -j ACCEPT
+both -A FORWARD ! -i kube-bridge -m physdev --physdev-is-bridged -m comment --comment 5spot -j ACCEPT
+both -A FORWARD -o br0 -m comment --comment '5spot: leave it to the policy' -j RETURN
+`
+	for name, steps := range map[string]string{
+		"the clean-up": "library remove_own_rules || true; own_rules",
+		"a round":      `protect once; own_rules | grep -E 'comment ("5spot: leave|5spot )' || true`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newHostWithRealIptables(t, Join{HasOwner: true, Isolation: "Files"})
+			require.Empty(t, h.inOffice(t, withForwarding+boot+steps))
 		})
 	}
 }

@@ -99,7 +99,8 @@ keep_bridges() {
     chain=$(system $program --wait -S FORWARD 2>/dev/null) || continue
     if ! bridge_rule $program -C >/dev/null 2>&1; then
       bridge_rule $program -A
-    elif printf '%s\n' "$chain" | sed -n '/--comment 5spot -j ACCEPT$/,$p' | has_icc_rule; then
+      remove_stored_bridge_rule $program
+    elif printf '%s\n' "$chain" | sed -n '/--comment by-5spot -j ACCEPT$/,$p' | has_icc_rule; then
       bridge_rule $program -A
       bridge_rule $program -D # deletes the first of the two
     fi

@@ -2,11 +2,14 @@
 # The functions of network.sh that remove the firewall rules of the cluster and of 5-Spot. They remove
 # objects by name and never load a saved rule set, which would undo what the owner has changed since the join.
 
-# The comments of the rules of forwarding.sh. The second is that of kube-router, word for word.
-RETURN_COMMENT='5spot: leave it to the policy'
+# The comments of the rules of forwarding.sh. The second is that of kube-router, word for word. No comment
+# may begin with a digit: Puppet would take the rule for one of its own, and misplace the owner's next one.
+RETURN_COMMENT='by 5spot: leave it to the policy'
 ROUTER_COMMENT='allow outbound node port traffic on node interface with which node ip is associated'
-BRIDGED_COMMENT='5spot: frames of a bridged uplink'
-PAIRS="$RETURN_COMMENT|$ROUTER_COMMENT"
+BRIDGED_COMMENT='by 5spot: frames of a bridged uplink'
+# Patterns for those rules. A file that was saved with 2.0.5 or earlier has the comments without "by".
+PAIRS="${RETURN_COMMENT#by }|$ROUTER_COMMENT"
+FORWARD_RULES="$PAIRS|${BRIDGED_COMMENT#by }"
 
 # The chains of the kubelet, kube-proxy, kube-router and Calico. Other names with KUBE- can be the owner's.
 KUBE_CHAINS='SERVICES|EXTERNAL-SERVICES|NODEPORTS|NODE-PORT|LOAD-BALANCER|FORWARD|POSTROUTING|MARK-MASQ|MARK-DROP'
@@ -140,11 +143,14 @@ restore_firewall() {
   done
 }
 
-# bridge_rule PROGRAM ACTION checks, appends or deletes the rule that lets frames cross the owner's
+# bridge_rule PROGRAM ACTION [COMMENT] checks, appends or deletes the rule that lets frames cross the owner's
 # bridges. k0s makes iptables see them, and the policy of Docker or ufw would drop them.
 bridge_rule() {
-  system "$1" --wait "$2" FORWARD ! -i kube-bridge -m physdev --physdev-is-bridged -m comment --comment 5spot -j ACCEPT
+  system "$1" --wait "$2" FORWARD ! -i kube-bridge -m physdev --physdev-is-bridged -m comment --comment "${3-by-5spot}" -j ACCEPT
 }
+
+# remove_stored_bridge_rule PROGRAM deletes the one that has booted from a file saved with 2.0.5 or earlier.
+remove_stored_bridge_rule() { bridge_rule "$1" -D 5spot 2>/dev/null; }
 
 # replacement OLD NEW prints input for iptables-restore --noflush that deletes rules and appends others.
 replacement() {
@@ -161,7 +167,7 @@ remove_from_back_end() {
   for family in iptables ip6tables; do
     found=$(bundled ${2:+"$2"} $family-save | grep -E "^-A FORWARD .*($1)")
     case $found in
-      *'"5spot: '*) replacement "$found" '' | bundled ${2:+"$2"} $family-restore --wait --noflush ;;
+      *'5spot: '*) replacement "$found" '' | bundled ${2:+"$2"} $family-restore --wait --noflush ;;
     esac
   done
 } 2>/dev/null
@@ -176,9 +182,11 @@ remove_forward_rules() {
 # remove_own_rules removes what protect.sh has added to the firewall.
 remove_own_rules() {
   system nft delete table inet fivespot
-  remove_forward_rules "$PAIRS|$BRIDGED_COMMENT"
-  bridge_rule iptables -D
-  bridge_rule ip6tables -D
+  remove_forward_rules "$FORWARD_RULES"
+  for program in iptables ip6tables; do
+    bridge_rule $program -D
+    remove_stored_bridge_rule $program
+  done
 } 2>/dev/null
 
 # list_nftables prints the chains and then the tables for IPv4 and IPv6, as arguments for nft.

@@ -22,7 +22,7 @@ without_cluster() {
       if (line !~ /^-A /) return 0
       if ((table, line) in rules || (table, word[2]) in chains) return 1
       if (word[2] != "FORWARD") return 0
-      return line ~ comments || line ~ / ! -i kube-bridge -m physdev .* --comment "?5spot"? /
+      return line ~ comments || line ~ / ! -i kube-bridge -m physdev .* --comment "?(by-)?5spot"? /
     }
     /^\*/ { table = $0 }
     /^-D / { rules[table, "-A" substr($0, 3)] }
