@@ -230,7 +230,11 @@ remove_token() {
 }
 
 # note_containers records the IDs of the cluster's containers, by which undo_rules recognizes their rules.
-note_containers() { in_sandboxes '[0-9a-f]{64,}' | grep -xE '.{64}' >>"$record/containers"; }
+note_containers() {
+  in_sandboxes '[0-9a-f]{64,}' | awk -v list="$record/containers" '
+    BEGIN { while ((getline id <list) > 0) known[id] }
+    length($0) == 64 && !($0 in known)' >>"$record/containers"
+}
 
 # remove_pod_files removes the logs of the pods. Only the data of k0s attributes them to the cluster, so it
 # runs before k0s reset.

@@ -205,7 +205,8 @@ func TestForwarding_RestoresPairBeforeKubeRouterRestarts(t *testing.T) {
 	h.program(t, "iptables-restore", "cat")
 	h.program(t, "ip", `echo "default via 192.0.2.1 dev eth0 metric 1"`)
 	require.Regexp(t, `(?s)-o eth0 [^\n]* -j RETURN.*Restarting kube-router`, h.protectFor(t, 1))
-	require.Contains(t, h.read(t, "etc/systemd/system/5spot-protect.service"), "protect.sh stopped\n")
+	require.True(t, wasKilled(t, router))
+	require.Regexp(t, `(?s)protect.sh stopped\n.*TimeoutStopSec=15\n`, h.read(t, "etc/systemd/system/5spot-protect.service"))
 }
 
 func TestFull_RoutesFromVPNOnlyAsWithoutTheLoan(t *testing.T) {

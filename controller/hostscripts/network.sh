@@ -5,6 +5,7 @@
 . "$here/rules.sh"
 . "$here/docker.sh"
 . "$here/savedrules.sh"
+. "$here/savedtables.sh"
 
 # The settings that k0s and the kubelet make. One is restored only while it has this value.
 KERNEL_SETTINGS='vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1
@@ -99,7 +100,7 @@ replace_setting() {
 }
 
 # remove_links removes the cluster's network interfaces, and sets new_bridge if the owner has a new
-# bridge for which he has not turned forwarding off. The kernel removes the interfaces of pods together
+# bridge and has not turned forwarding off since. The kernel removes the interfaces of pods together
 # with their namespaces.
 remove_links() {
   new_bridge=false

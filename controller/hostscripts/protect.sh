@@ -204,7 +204,7 @@ quiet_ports() {
   done
 } 2>/dev/null
 
-# repeat is normally stopped by the clean-up, but not if the owner has replaced k0s with his own.
+# repeat is normally stopped by the clean-up, but not if the owner has replaced k0s with another one.
 repeat() {
   if ! has_own_network; then
     quiet_ports &
@@ -221,9 +221,10 @@ repeat() {
 }
 
 # stopped removes the pairs of forwarding.sh. Without repeat, they would hide the rules that the owner appends.
+# Saved rules come first, because those of nft are compared with the kernel's.
 stopped() {
-  remove_forward_rules "$PAIRS"
   clean_saved_rules
+  remove_forward_rules "$PAIRS"
 }
 
 # before_k0s fails without the protection. If k0s has a network namespace, this runs there. It removes

@@ -167,12 +167,32 @@ func TestSavedRules_AreLeftAlone(t *testing.T) {
 	}
 }
 
+func TestSavedRules_AreFoundAfterTheClockIsSetBack(t *testing.T) {
+	t.Parallel()
+	onEachShell(t, func(t *testing.T, path string) {
+		h, _, owners := newHostWithSavedRules(t, path)
+		require.NoError(t, os.Chtimes(h.root+"/var/lib/5spot-host/settings", time.Time{}, time.Now().Add(2*time.Hour)))
+		h.protect(t, "stopped")
+		require.Equal(t, owners, h.read(t, savedPath))
+	})
+}
+
+func TestSavedRules_AreReplacedUnderALock(t *testing.T) {
+	t.Parallel()
+	h, _, _ := newHostWithSavedRules(t, os.Getenv("PATH"))
+	h.program(t, "mv", need(t, "flock")+" --nonblock var/lib/5spot-host/settings true; echo $? >second-lock")
+	h.protect(t, "stopped")
+	require.Equal(t, "1\n", h.read(t, "second-lock"))
+}
+
 func TestSavedRules_MustStayUnchangedForTwoSeconds(t *testing.T) {
 	t.Parallel()
 	h, saved, _ := newHostWithSavedRules(t, os.Getenv("PATH"))
 	h.program(t, "sleep", `echo "# written within $1 seconds" >>`+savedPath)
+	h.logged(t, "logger", "")
 	h.protect(t, "stopped")
 	require.Equal(t, saved+"# written within 2 seconds\n", h.read(t, savedPath))
+	require.NotContains(t, h.read(t, "calls"), savedPath, "the next round mends it")
 	require.Equal(t, "rules.v4", h.filesBesideSavedRules(t))
 }
 
@@ -188,7 +208,7 @@ func TestSavedRules_SurviveAnAwkThatIgnoresAFullDisk(t *testing.T) {
 // shimEach puts a script before each call of the programs that the rewriting uses.
 func (h *host) shimEach(t *testing.T, script string) {
 	t.Helper()
-	for name := range strings.FieldsSeq("awk cat cksum cmp cp find grep ln mv readlink rm sed sleep stat sync tail tr") {
+	for name := range strings.FieldsSeq("awk cat cksum cmp cp date find grep ln mv readlink rm sed sleep sort stat sync tail tr") {
 		program := need(t, name)
 		if name == "sleep" {
 			program = need(t, "true")
@@ -197,19 +217,17 @@ func (h *host) shimEach(t *testing.T, script string) {
 	}
 }
 
-// atEachStep runs a command before the first program of the rewriting, then in a new run before the second,
-// and so on. check gets the name of that program.
-func atEachStep(t *testing.T, command string, check func(h *host, program string)) {
+// atEachStep saves a file and runs a command before the first program of the rewriting, then in a new run
+// before the second, and so on. check gets the name of that program.
+func (h host) atEachStep(t *testing.T, file, saved, command string, check func(program string)) {
 	t.Helper()
-	long(t)
-	h, saved, _ := newHostWithSavedRules(t, os.Getenv("PATH"))
-	shimmed := *h
+	shimmed := h
 	shimmed.shimEach(t, `echo $$ >>steps; read -r wanted <wanted; step=0
 while read -r pid; do step=$((step + 1)); [ "$pid" != $$ ] || break; done <steps
 if [ "$step" = "$wanted" ]; then echo "${0##*/}" >hit; `+command+"; fi")
 	for step := 1; ; step++ {
-		require.NoError(t, os.RemoveAll(filepath.Dir(h.root+"/"+savedPath)))
-		h.writeLater(t, savedPath, saved)
+		require.NoError(t, os.RemoveAll(h.root+"/"+file+".5spot-original"))
+		h.writeLater(t, file, saved)
 		h.touch(t, "steps", "hit")
 		h.write(t, "wanted", fmt.Sprintln(step))
 		shimmed.sh(t, "-c", `root=$0; . "$root/var/lib/5spot-host/clean.sh"; load_record; sandboxes=$root/`+sandboxes+"; clean_saved_rules", h.root)
@@ -218,7 +236,7 @@ if [ "$step" = "$wanted" ]; then echo "${0##*/}" >hit; `+command+"; fi")
 			require.Greater(t, step, 30)
 			return
 		}
-		check(h, program)
+		check(program)
 	}
 }
 
@@ -235,14 +253,18 @@ func requireOwnersLines(t *testing.T, content, why string) {
 }
 
 func TestSavedRules_SurviveAFailureOfAnyProgram(t *testing.T) {
+	long(t)
 	t.Parallel()
-	atEachStep(t, "exit 1", func(h *host, program string) { requireOwnersLines(t, h.read(t, savedPath), program) })
+	h, saved, _ := newHostWithSavedRules(t, os.Getenv("PATH"))
+	h.atEachStep(t, savedPath, saved, "exit 1", func(program string) { requireOwnersLines(t, h.read(t, savedPath), program) })
 }
 
 func TestSavedRules_KeepASaveThatIsUnderWay(t *testing.T) {
+	long(t)
 	t.Parallel()
+	h, saved, _ := newHostWithSavedRules(t, os.Getenv("PATH"))
 	const table = "*raw\n-A PREROUTING -j NOTRACK\nCOMMIT\n"
-	atEachStep(t, "printf '"+table+"' >>"+savedPath, func(h *host, program string) {
+	h.atEachStep(t, savedPath, saved, "printf '"+table+"' >>"+savedPath, func(program string) {
 		requireOwnersLines(t, h.read(t, savedPath), program)
 		// After the last comparison, only the original can get the table.
 		if program == "mv" || !strings.HasSuffix(h.read(t, savedPath), table) {

@@ -150,14 +150,14 @@ $(recorded slice | sed 's/^/Slice=/')
 SyslogIdentifier=5spot-protect
 Restart=always
 RestartSec=3
-TimeoutStopSec=5
+TimeoutStopSec=15
 UNIT
 }
 
 stop_protection() { system systemctl stop 5spot-protect.service 2>/dev/null; }
 
 # show_plugins lets the host see the CNI programs of the cluster behind its own, because Cilium runs
-# helpers from there in the mount namespace of the host. What the owner writes stays on his disk.
+# helpers from there in the mount namespace of the host. What the owner writes stays on the disk.
 show_plugins() {
   plugins=$root/opt/cni/bin copy=$record/private/opt/cni/bin work=$root/opt/cni/.5spot
   if ! plugins_are_shown; then
