@@ -76,6 +76,7 @@ func TestFull_ExemptsNetworksThatMayHaveOtherNodes(t *testing.T) {
 		"the default route":           "ip route replace default dev wg0",
 		"the route to the API server": `echo api 10.8.0.2 >>"$record/data"`,
 		"the Node's address":          "kube_router wg0",
+		"its IPv6 address":            `kube_router wg0; iptables -F FORWARD`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
