@@ -164,7 +164,7 @@ hidden_user_files() {
 escape_for_unit() { sed 's/["\]/\\&/g; s/%/%%/g'; }
 
 # show_user_files prints the settings that let k0s read the user's files in hidden directories. k0s gets
-# the copies that protect.sh makes at its first start, because the owner may later store his own login
+# the copies that protect.sh makes at its first start, because the owner may later store a personal login
 # in such a file. With the "-", k0s also starts if a command of the user has deleted one.
 show_user_files() {
   hidden_user_files | sed 's/^/shown /' >>"$record/data"

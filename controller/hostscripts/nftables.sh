@@ -82,9 +82,9 @@ own_addresses() { system ip -oneline address show scope global | awk '{ sub(/\/.
 sent_to() { sed -n "s|^[0-9./][0-9./]*\$|ct original ip daddr & $1|p; s|^[0-9a-f]*:[0-9a-f:./]*\$|ct original ip6 daddr & $1|p"; }
 
 # closed_cluster prints the rules that keep the owner's networks from pods and Services, for which the cluster
-# accepts traffic ahead of his rules. A connection without DNAT goes to an office server that merely lies in
-# the Service range, and one to an address of the host goes to a published port. The pods of another
-# network than kube-bridge would look like containers of the owner.
+# accepts traffic ahead of the owner's rules. A connection without DNAT goes to an office server that merely
+# lies in the Service range, and one to an address of the host goes to a published port. The pods of
+# another network than kube-bridge would look like containers of the owner.
 closed_cluster() {
   if [ -z "$(recorded owner)" ] || [ -n "${others-}" ]; then
     return

@@ -55,7 +55,7 @@ is_public() {
 }
 
 # create_directories PATH creates those that a file needs. They belong to the user who owns the
-# directory above them, so that an owner can still write to ~/.docker in his home.
+# directory above them, so that an owner can still write to ~/.docker.
 create_directories() {
   missing=$(list_missing "$1" | cut -d ' ' -f 2-)
   if [ -z "$missing" ]; then

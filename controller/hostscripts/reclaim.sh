@@ -131,7 +131,7 @@ systemd_shows_armed_agent() {
   system systemctl show --property=StatusText 5spot-reclaim-agent | grep -qE '^StatusText=(armed|request)'
 }
 
-# owner_objects sets reason if the owner wants the machine and no agent acts for him.
+# owner_objects sets reason if the owner wants the machine and no agent acts on that.
 owner_objects() {
   if ! is_installed || ! has_credential; then
     return 1
