@@ -20,8 +20,8 @@ import (
 	"5spot.finos.org/node-reclaim/tools/kubectl-fivespot/lend"
 )
 
-// defaultPodSecurityTimeout is short, because the answer only decides on a warning.
-const defaultPodSecurityTimeout = 5 * time.Second
+// defaultChildTimeout is short, because the answer only decides on a warning.
+const defaultChildTimeout = 5 * time.Second
 
 func (p *plugin) lend(cmd *cobra.Command, o *lendOptions, names []string) error {
 	until, err := o.until(p.now())
@@ -85,9 +85,11 @@ func (p *plugin) clusterNotes(cmd *cobra.Command, lent []*lend.Machine) []string
 
 func (p *plugin) clusterWarnings(cmd *cobra.Command, c client.Client, machines []v1beta1.ScheduledMachine) (notes []string) {
 	checker := &check.Checker{Client: c, Namespace: machines[0].Namespace}
-	// All machines of a command have the same cluster.
-	if warning := checker.PodSecurity(cmd.Context(), &machines[0], cmp.Or(p.podSecurityTimeout, defaultPodSecurityTimeout)); warning != "" {
-		notes = append(notes, "Warning: "+warning)
+	for _, f := range checker.Protection(cmd.Context(), machines, cmp.Or(p.childTimeout, defaultChildTimeout)).Findings {
+		if len(f.Objects) > 0 {
+			f.Message = some(f.Objects) + ": " + f.Message
+		}
+		notes = append(notes, "Warning: "+f.Message+"; "+f.Next)
 	}
 	for _, f := range checker.K0sVersions(cmd.Context(), machines).WithFlags(clusterFlags(cmd)).Findings {
 		if len(f.Objects) == 1 {

@@ -40,8 +40,8 @@ type plugin struct {
 	screen  screen
 	now     func() time.Time
 	connect func(clientcmd.ClientConfig) (client.Client, error)
-	// podSecurityTimeout is zero for the default.
-	podSecurityTimeout time.Duration
+	// childTimeout is zero for the default.
+	childTimeout time.Duration
 
 	config        clientcmd.ClientConfig
 	output        string

@@ -105,7 +105,7 @@ func start(t *testing.T) (*server, *controlplane.ControlPlane) {
 func (s *server) run(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	var out bytes.Buffer
-	command := (&plugin{out: &out, screen: s.screen, now: time.Now, connect: connect, podSecurityTimeout: 2 * time.Minute}).command()
+	command := (&plugin{out: &out, screen: s.screen, now: time.Now, connect: connect, childTimeout: 2 * time.Minute}).command()
 	s.stderr.Reset()
 	command.SetErr(&s.stderr)
 	command.SetArgs(append([]string{"--kubeconfig=" + s.owner}, args...))

@@ -47,6 +47,16 @@ func childOf(sm *machine) child {
 	return child{sm.Namespace, sm.Spec.ClusterName, *cmp.Or(sm.Spec.KubeconfigSecretRef, &v1beta1.SecretKeyReference{})}
 }
 
+// machinesAmong returns the machines that use this cluster with this kubeconfig.
+func (of child) machinesAmong(all []machine) (machines []*machine) {
+	for i := range all {
+		if childOf(&all[i]) == of {
+			machines = append(machines, &all[i])
+		}
+	}
+	return machines
+}
+
 // nextWithoutSecret returns the next step if the kubeconfig is missing. Cluster API creates only the
 // default Secret.
 func (of child) nextWithoutSecret() string {
@@ -98,12 +108,7 @@ func (c *Checker) children(ctx context.Context) []Finding {
 // child checks the installation in a child cluster and, if that answers, what runs there. The later
 // parts have their own timeouts, because they grow with the cluster.
 func (c *Checker) child(ctx context.Context, of child) []Finding {
-	var machines []*machine
-	for i := range c.machines {
-		if childOf(&c.machines[i]) == of {
-			machines = append(machines, &c.machines[i])
-		}
-	}
+	machines := of.machinesAmong(c.machines)
 	name, lent, answers := c.name(of.namespace, of.name), c.lentNodes(of), false
 	found := about(c.onChild(ctx, of, childTimeout, func(ctx context.Context, api kubernetes.Interface) (found []Finding, err error) {
 		found, err = inspectChild(ctx, api, machines, lent)

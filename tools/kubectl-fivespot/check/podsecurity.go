@@ -4,12 +4,10 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/kubernetes"
 
-	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/protection"
 )
 
@@ -34,22 +32,4 @@ func podSecurity(ctx context.Context, api kubernetes.Interface, machines []*mach
 		return failure("Pod Security is not enforced, so machines with an owner do not join"+which, enforcePodSecurity)
 	}
 	return warning("Pod Security is not enforced, so pods can be root on the hosts or use their addresses"+which, enforcePodSecurity)
-}
-
-// PodSecurity returns a warning about the child cluster of a machine, or "" if that enforces Pod
-// Security. It needs only c.Client.
-func (c *Checker) PodSecurity(ctx context.Context, sm *v1beta1.ScheduledMachine, timeout time.Duration) string {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	of := childOf(sm)
-	found := c.onChild(ctx, of, timeout, func(ctx context.Context, api kubernetes.Interface) ([]Finding, error) {
-		return podSecurity(ctx, api, []*machine{sm}), nil
-	})
-	switch {
-	case len(found) == 0:
-		return ""
-	case found[0].Next == enforcePodSecurity:
-		return "cluster " + of.name + ": " + found[0].Message + "; " + found[0].Next
-	}
-	return "cluster " + of.name + " could not be checked for Pod Security, without which workstations do not join; run kubectl fivespot check -n " + of.namespace
 }
