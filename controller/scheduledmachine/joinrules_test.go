@@ -8,7 +8,9 @@ import (
 
 	"5spot.finos.org/node-reclaim/api/v1beta1"
 	"5spot.finos.org/node-reclaim/controller/capi"
+	"5spot.finos.org/node-reclaim/controller/childcluster"
 	"5spot.finos.org/node-reclaim/controller/hostscripts"
+	"5spot.finos.org/node-reclaim/controller/protection"
 )
 
 func TestJoinBan_WithdrawsOnlyAMachineThatCanBeRemovedAndHasNotJoined(t *testing.T) {
@@ -30,6 +32,27 @@ func TestJoinBan_WithdrawsOnlyAMachineThatCanBeRemovedAndHasNotJoined(t *testing
 		s.cluster, s.machine = capi.EmptyCluster(), capi.EmptyMachine()
 		tt.change(s)
 		require.Equal(t, tt.withdrawn, s.facts().withdrawn, name)
+	}
+}
+
+// A host that is no longer due would lose the timers of its wake.
+func TestJoinBan_UnreadChildDelaysAWakeAndKeepsTheHostDue(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change       func(*scope)
+		due, delayed bool
+	}{
+		"the child is read":        {func(*scope) {}, true, false},
+		"no read has begun":        {func(s *scope) { s.childConfigRead = false }, true, true},
+		"the settings are unread":  {func(s *scope) { s.reading.SettingsErr = childcluster.ErrReading }, true, true},
+		"the protection is unread": {func(s *scope) { s.unprotected = &protection.Gap{Cause: "no answer"} }, true, true},
+		"the protection has a gap": {func(s *scope) { s.unprotected = protection.ForbiddenPolicies() }, false, false},
+	} {
+		s := newScope(newFixture(t).stored(), monday)
+		s.cluster, s.childConfigRead, s.sm.Status.InSchedule = capi.EmptyCluster(), true, true
+		tt.change(s)
+		f := wakeFacts(s)
+		require.Equal(t, tt.due, f.Due, name)
+		require.Equal(t, tt.delayed, f.ProtectionUnread, name)
 	}
 }
 

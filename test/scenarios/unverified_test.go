@@ -79,3 +79,17 @@ func TestProtection_ExpiredResultIsNotReported(t *testing.T) {
 		added.AwaitLent(2 * time.Minute)
 	})
 }
+
+// The pause after the owner has switched the host off ends during the failure, and does not begin again.
+func TestWake_FailedReadOfTheProtectionOnlyDelaysIt(t *testing.T) {
+	withDesk(t, func(_ *testing.T, d hostFixture) {
+		d.Start(sim.Program)
+		d.w.Add(d.Name, sim.WakeOnLAN)
+		d.w.Pass(5 * time.Minute)
+		d.PowerOff()
+		end := d.answer(getBinding, sim.Answer{Refuse: apierrors.NewInternalError(errors.New("etcd is down"))})
+		d.w.Always("the host is not woken", 30*time.Minute, func() bool { return len(d.Packets()) == 0 })
+		end()
+		d.w.Await("the host is woken", 3*time.Minute, d.On)
+	})
+}
