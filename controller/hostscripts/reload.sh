@@ -8,10 +8,12 @@
 PROXY_CANARY=KUBE-PROXY-CANARY
 BGP_PORT=179
 
-# has_canaries PROGRAM reports whether the tables with the rules of kube-proxy still have their canaries.
-has_canaries() {
+# has_proxy_rules PROGRAM reports whether "nat" and "filter" still have their canaries. iptables -F keeps
+# all chains, so it also fails if a chain that always has a rule is empty.
+has_proxy_rules() {
   bundled "$1" --wait -t nat -S $PROXY_CANARY || return
-  bundled "$1" --wait -t filter -S $PROXY_CANARY
+  bundled "$1" --wait -t filter -S $PROXY_CANARY || return
+  [ "$(bundled "$1" --wait -t nat -S KUBE-MARK-MASQ)" != '-N KUBE-MARK-MASQ' ]
 } >/dev/null 2>&1
 
 # has_lost_policies reports once that the jump to the NetworkPolicies is gone, if an earlier round has seen it.
@@ -65,7 +67,7 @@ end_kube_router() {
   done
 }
 
-# keep_cluster_rules also deletes the canary if only rules are gone, because iptables -F keeps all chains.
+# keep_cluster_rules assumes that kube-proxy has lost rules too whenever kube-router has.
 keep_cluster_rules() {
   lost=false
   if has_lost_masquerading; then
@@ -75,7 +77,7 @@ keep_cluster_rules() {
     lost=true
   fi
   for program in iptables ip6tables; do
-    if $lost || ! has_canaries $program; then
+    if $lost || ! has_proxy_rules $program; then
       bundled $program --wait -t mangle -X $PROXY_CANARY 2>/dev/null
     fi
   done

@@ -16,6 +16,7 @@ const (
 	writeCanaries = `for program in iptables ip6tables; do for table in mangle nat filter; do
   $program -t $table -N KUBE-PROXY-CANARY || true
 done; done
+iptables -t nat -N KUBE-MARK-MASQ || true; iptables -t nat -A KUBE-MARK-MASQ -j MARK --or-mark 0x4000
 `
 	writeRouterRules = `iptables -N KUBE-ROUTER-FORWARD || true; iptables -I FORWARD -j KUBE-ROUTER-FORWARD
 iptables -t nat -A POSTROUTING -m set --match-set kube-router-pod-subnets src -j MASQUERADE
@@ -91,6 +92,7 @@ func TestReload_BringsTheClustersRulesBack(t *testing.T) {
 		"only nat":         {reloadNAT, both, true},
 		"filter and nat":   {reloadFilter + reloadNAT, both, true},
 		"the chains stay":  {"iptables -F; iptables -t nat -F", both, true},
+		"only FORWARD":     {"iptables -F FORWARD", both, true},
 		"the whole of nft": {"nft flush ruleset", both, true},
 		"only IPv6":        {reload: `printf '*filter\nCOMMIT\n' | ip6tables-restore`, wakes: "ip6tables"},
 	} {
@@ -110,7 +112,7 @@ func TestReload_WakesKubeProxyAgainWhileKubeRouterStarts(t *testing.T) {
 		h := newHostWithClusterRules(t, path)
 		h.run(t, reloadFilter+reloadNAT)
 		require.True(t, h.restartsRouter(t))
-		for _, reload := range []string{reloadFilter, reloadNAT} {
+		for _, reload := range []string{reloadFilter, reloadNAT, "iptables -t nat -F"} {
 			h.run(t, writeCanaries)
 			require.False(t, h.restartsRouter(t))
 			require.Empty(t, h.proxyWakesFor(t))
