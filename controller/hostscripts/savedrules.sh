@@ -52,7 +52,7 @@ has_clusters_rules() { [ "$(without_cluster "$1" | grep -c '')" -lt "$(grep -c '
 is_complete() {
   if is_from_nft "$1"; then
     may_omit_loan_tables "$1" || return
-    system nft --check --file "$2"
+    would_load "$2"
   else
     grep -E '^([*]|COMMIT)' "$2" | tail -n 1 | grep -q ^COMMIT
   fi

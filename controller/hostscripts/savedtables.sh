@@ -4,7 +4,7 @@
 # tables are left out, and the kernel is asked whether they have anything of the owner.
 
 # The first line of each table in which the cluster or 5-Spot has rules.
-LOAN_TABLES='^table (inet fivespot|ip6? (kube-proxy|filter|nat|mangle|raw)) [{]'
+LOAN_TABLES='^table (inet fivespot|ip6? (kube-proxy|calico|filter|nat|mangle|raw)) [{]'
 
 # is_from_nft FILE reports whether a file has the output of nft from a loan.
 is_from_nft() { grep -qE '^(table inet fivespot|[[:space:]]chain KUBE-(KUBELET|PROXY)-CANARY) [{]' "$1"; }
@@ -23,6 +23,12 @@ fixed_lines() {
     /^[}]/ { table = "" }' | sort
 }
 
+# would_load FILE reports whether nft accepts a file without the kernel's present tables. It changes nothing.
+would_load() {
+  content=$(cat "$1") || return
+  printf 'flush ruleset\n%s\n' "$content" | system nft --check --file /dev/stdin
+}
+
 # all_match PATTERN reports whether each line of its input matches. Unlike "! grep -v", it fails if grep does.
 all_match() { [ "$(grep -cvE "$1")" = 0 ]; }
 
@@ -30,7 +36,7 @@ all_match() { [ "$(grep -cvE "$1")" = 0 ]; }
 # owner, and nothing that iptables-save hides, such as a set.
 has_only_chains() {
   awk '
-    $2 ~ /^(fivespot|kube-proxy):/ { next }
+    $2 ~ /^(fivespot|kube-proxy|calico):/ { next }
     /^[^:]*:(table |\t\t|\t?[}])/ { next }
     /^[^:]*:\tchain (INPUT|OUTPUT|FORWARD|PREROUTING|POSTROUTING|CNI-.*) [{]/ { next }
     { exit 1 }'

@@ -65,6 +65,7 @@ func TestSavedTables_AreMendedHoweverTheyWereSaved(t *testing.T) {
 		"without counters": "nft --stateless list ruleset >" + nftPath,
 		"with handles":     "nft --handle list ruleset >" + nftPath,
 		"after a header":   `{ printf '#!/usr/sbin/nft -f\nflush ruleset\n'; nft list ruleset; } >` + nftPath,
+		"with Calico":      "nft add table ip calico; nft add chain ip calico filter-INPUT\n" + saveWithNft,
 		"a pod has come":   saveWithNft + "iptables -N KUBE-POD-FW-A; iptables -A KUBE-ROUTER-FORWARD -j KUBE-POD-FW-A",
 		"k0s has restarted": saveWithNft + `nft list table inet fivespot >table; nft delete table inet fivespot; nft -f table
 iptables -Z`,
@@ -76,6 +77,8 @@ iptables -Z`,
 			h.run(t, script)
 			h.protect(t, "stopped")
 			require.Equal(t, owners, h.afterBoot(t, nftPath))
+			_, live := h.sh(t, "-c", "nft list table inet filter")
+			require.Equal(t, owners, live, "the check of the draft changes nothing")
 		})
 	}
 }
@@ -95,6 +98,7 @@ func TestSavedTables_StayIfTheyMayHaveAnythingOfTheOwner(t *testing.T) {
 		"an edited table":   {during: saveWithNft + "sed -i 's/dport 10250/dport 8000/' " + nftPath},
 		"an empty chain":    {"nft 'table ip filter { chain INPUT { type filter hook input priority 0; }; }'", saveWithNft},
 		"an unfinished one": {during: saveWithNft + "echo 'table inet last {' >>" + nftPath},
+		"an appended rule":  {during: saveWithNft + "echo 'add rule ip filter FORWARD drop' >>" + nftPath},
 		"no iptables":       {during: saveWithNft + "rm usr/local/bin/xtables-nft-multi"},
 	} {
 		t.Run(name, func(t *testing.T) {
