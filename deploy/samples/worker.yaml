@@ -1,5 +1,6 @@
 # A worker that is never lent, for DNS, webhooks and aggregated APIs. This is a plain Cluster API
-# Machine, which 5-Spot does not manage. Set the address and the login of your server.
+# Machine, which 5-Spot does not manage. Set the k0s version of your cluster, and the address and the
+# login of your server.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Machine
 metadata: {name: worker-1, namespace: team-a}
