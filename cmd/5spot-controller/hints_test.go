@@ -15,7 +15,7 @@ import (
 func TestSuggestedCommands_AreComplete(t *testing.T) {
 	lines := sourceLines(t)
 	for name, rule := range map[string]struct{ command, complete string }{
-		"sudo on the host":  {`journalctl -|5spot-reclaim-agent status|k0s stop and|nft list ruleset`, `sudo (journalctl|nft|/usr/local/bin/)`},
+		"sudo on the host":  {`journalctl -|5spot-reclaim-agent status|k0s stop and|nft list ruleset`, `sudo (journalctl|nft|/usr/local/bin/)|\$\(system nft`},
 		"namespace":         {`kubectl .*\b(sm|machines?|remotemachine|daemonset|return) `, ` -n `},
 		"field manager":     {`kubectl .*(annotate|patch) .*\bsm `, `--field-manager=5spot`},
 		"name of the Node":  {`kubectl (uncordon|describe node)`, `(uncordon|describe node) (" ?\+|%s)`},

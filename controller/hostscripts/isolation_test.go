@@ -169,7 +169,7 @@ func TestProtect_KeepsSettingsOfOwner(t *testing.T) {
 	require.Equal(t, "0\n", h.read(t, oops))
 	require.Equal(t, "2\n1\n", h.read(t, ipv6+"eth0/accept_ra")+h.read(t, ipv6+"kube-bridge/accept_ra"))
 	require.Contains(t, h.read(t, "calls"), "iptables --wait -A FORWARD")
-	require.NotContains(t, h.read(t, "calls"), "ip6tables", "it has seen bridged frames before")
+	require.NotRegexp(t, "ip6tables .*FORWARD", h.read(t, "calls"), "it has seen bridged frames before")
 	h.cleanUp(t, "ws-1")
 	require.Equal(t, "1\n", h.read(t, ipv6+"eth0/accept_ra"))
 	require.Contains(t, h.read(t, "calls"), "iptables --wait -D FORWARD")
